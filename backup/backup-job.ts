@@ -1,3 +1,4 @@
+import { hasCode } from '../lib/error-code.ts';
 import { INT64_ZERO } from '../protocol/int64.ts';
 import { RecoveryError } from '../storage/recovery-error.ts';
 import { BackupError, isBackupError } from './backup-error.ts';
@@ -178,8 +179,7 @@ export class BackupJob {
           return this.#update(contextNow(), { ...wish, isTakenBack: true });
         });
       } catch (error) {
-        if ((error as { code?: unknown }).code !== 'ENOENT' || attempt === MAX_ATTEMPTS)
-          throw error;
+        if (!hasCode(error, 'ENOENT') || attempt === MAX_ATTEMPTS) throw error;
       } finally {
         await files.close();
       }

@@ -7,7 +7,9 @@
  * same form: `code` is ENOSPC, EIO, ...
  */
 
+import type { Int64 } from 'jute-ts';
 import type { MonotonicClock } from '../lib/clock.ts';
+import type { Log } from '../lib/log.ts';
 import type { CheckpointsUnavailableError } from './checkpoints-unavailable-error.ts';
 import type { GarbagePolicy } from './garbage-policy.ts';
 
@@ -311,6 +313,17 @@ export interface CheckpointTransaction {
 export interface LogClock extends MonotonicClock {
   /** Returns the time in ms since 1970. */
   wallMs(): number;
+}
+
+/** The ports of most work on files. */
+export type StoragePorts = { readonly disk: Disk; readonly clock: LogClock; readonly log: Log };
+
+/** What a checkpoint or a snapshot needs of the transaction log. */
+export interface CutEvents {
+  /** Called when later transactions belong in a new log file. */
+  onCut(): void;
+  /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
+  logged(zxid: Int64): Promise<void>;
 }
 
 /** Receives the progress of long operations, one at a time. */

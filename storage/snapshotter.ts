@@ -1,11 +1,11 @@
 import type { Int64 } from 'jute-ts';
-import type { Log } from '../lib/log.ts';
+import { RetryDelay } from '../lib/retry-delay.ts';
 import { compareInt64, INT64_ZERO } from '../protocol/int64.ts';
 import { zxidToString } from '../protocol/zxid.ts';
 import type { Database } from './database.ts';
 import type { DataDirectories } from './files/data-directories.ts';
 import { withJitter } from './jitter.ts';
-import type { Disk, LogClock } from './ports.ts';
+import type { CutEvents, StoragePorts } from './ports.ts';
 import { lastSnapshotOf, listFileSizes } from './retention/file-listing.ts';
 import { NeededFiles } from './retention/needed-files.ts';
 import {
@@ -43,18 +43,15 @@ export type SnapshotterOptions = Omit<SnapshotFileOptions, 'dir'> & {
   readonly sliceNodes?: number;
 };
 
-export type SnapshotterPorts = {
+export type SnapshotterPorts = StoragePorts & {
   readonly database: Database;
-  readonly disk: Disk;
   readonly gzip: GzipCodec;
-  readonly clock: LogClock;
-  readonly log: Log;
   /** Returns a random number, uniform in [0, 1). */
   readonly random: () => number;
   readonly events: SnapshotterEvents;
 };
 
-export interface SnapshotterEvents {
+export interface SnapshotterEvents extends CutEvents {
   /**
    * Returns whether a snapshot must wait because other heavy work is in progress. `snapshotIfDue`
    * must be called when it ends.
@@ -69,20 +66,14 @@ export interface SnapshotterEvents {
   spareBytes(): number;
   /** Returns whether so many bytes of logs take too much of the disk to wait for a rest to end. */
   crowdsDisk(logBytes: number): boolean;
-  /** Called when later transactions belong in a new log file. */
-  onCut(): void;
-  /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
-  logged(zxid: Int64): Promise<void>;
   /** Called after a snapshot file is durable. */
   onSnapshot(snapshot: WrittenSnapshot): void;
   /** Called after a snapshot has failed. It is retried later. */
   onFailed(error: Error): void;
 }
 
-export type WrittenSnapshot = SnapshotFile & {
-  /** Time from the cut until the file was durable, in ms. */
-  readonly ms: number;
-};
+/** `ms` is the time from the cut until the file was durable. */
+export type WrittenSnapshot = SnapshotFile & { readonly ms: number };
 
 const MIN_LOG_BYTES = 64 << 20;
 /**
@@ -103,8 +94,7 @@ const WATCH_MS = 2000;
  * Delay after a failure. It doubles after each further failure, because each attempt may write much
  * data for nothing.
  */
-const FIRST_RETRY_MS = 30_000;
-const MAX_RETRY_MS = 16 * 60_000;
+const RETRY = { firstMs: 30_000, maxMs: 16 * 60_000 } as const;
 const CANNOT_REPAIR =
   'cannot write a snapshot in place of the removed files; keep the checkpoint, which may be the only copy of the data';
 
@@ -136,7 +126,7 @@ export class Snapshotter {
   /** Number of transactions since the last snapshot, and their limit without checkpoints. */
   #txnCount: number;
   #txnLimit: number;
-  #retryMs: number = FIRST_RETRY_MS;
+  readonly #retryDelay: RetryDelay = new RetryDelay(RETRY);
   #retry: { cancel(): void } | null = null;
   #rest: { cancel(): void } | null = null;
   #watch: { cancel(): void } | null = null;
@@ -194,7 +184,7 @@ export class Snapshotter {
     if (this.#work !== null || this.#retry !== null || this.#isStopping) return;
     const isDue = this.#isDue;
     if (!(isDue || this.#isDueForNewLog) || this.#ports.events.mustWait()) return;
-    this.#beginToWrite(isDue ? 'new log' : 'same log');
+    this.#begin(() => this.#write(isDue ? 'new log' : 'same log'));
   }
 
   /**
@@ -211,7 +201,7 @@ export class Snapshotter {
     const bytes = expectedSnapshotBytes(database);
     if (this.#isStopping || events.mustWait()) return;
     if (bytes >= this.#logBytes + otherBytes || bytes > freeBytes / 2) return;
-    this.#beginToWrite();
+    this.#begin(() => this.#write());
     await this.#work;
   }
 
@@ -312,17 +302,11 @@ export class Snapshotter {
     return this.#rest === null || this.#ports.events.crowdsDisk(this.#logBytes);
   }
 
-  #beginToWrite(next: NextLog = 'new log'): void {
-    this.#begin(async () => {
-      await this.#write(next);
-    });
-  }
-
   /**
    * Runs work after that in progress. Two snapshots of one zxid have the same temporary name, so
    * the first would give the final name to the incomplete file of the second.
    */
-  #begin(work: () => Promise<void>): void {
+  #begin(work: () => Promise<unknown>): void {
     const own: Promise<void> = (this.#work?.then(work) ?? work())
       .catch((error: unknown) => this.#onFailed(error))
       .then(() => {
@@ -377,7 +361,7 @@ export class Snapshotter {
     this.#logBytes -= loggedBefore;
     this.#txnCount -= txnsBefore;
     this.#txnLimit = withJitter(this.#options.snapCount, this.#ports.random);
-    this.#retryMs = FIRST_RETRY_MS;
+    this.#retryDelay.reset();
     if (bytes >= REST.fromBytes) this.#restFor(Math.min(REST.factor * ms, REST.maxMs));
     log.info(
       { file: path, zxid: zxidToString(zxid), nodes: nodeCount, bytes, ms: Math.round(ms) },
@@ -399,14 +383,13 @@ export class Snapshotter {
     if (this.#isStopping) return;
     const { clock, events, log } = this.#ports;
     const problem = error instanceof Error ? error : new Error(String(error));
-    const retryMs = this.#retryMs;
+    const retryMs = this.#retryDelay.next();
     log.error(
       { error: problem.message, retryMs },
       this.#hasLoss
         ? CANNOT_REPAIR
         : 'cannot write a snapshot; no data is lost, because the previous one and the logs are complete; the server retries',
     );
-    this.#retryMs = Math.min(retryMs * 2, MAX_RETRY_MS);
     this.#retry?.cancel();
     this.#retry = clock.setTimer(retryMs, () => {
       this.#retry = null;

@@ -1,47 +1,39 @@
-import type { Int64 } from 'jute-ts';
-import type { Log } from '../lib/log.ts';
 import {
   type Checkpoint,
   Checkpointer,
   type CheckpointerOptions,
   type CheckpointerStart,
 } from './checkpoint/checkpointer.ts';
-import type { Database } from './database.ts';
 import { unlockDirectory } from './disk/disk-promises.ts';
 import type { DataDirectories } from './files/data-directories.ts';
-import type { CheckpointStore, Disk, LogClock } from './ports.ts';
+import type { CheckpointStore, CutEvents } from './ports.ts';
 import type { NeededFiles } from './retention/needed-files.ts';
-import { type Purged, Purger } from './retention/purge.ts';
+import { type Purged, Purger, type PurgerOptions } from './retention/purge.ts';
 import { MINIMUM_RULE, type RetentionRule } from './retention/retention.ts';
 import type { SnapshotFile } from './snapshot/snapshot-file.ts';
-import type { GzipCodec } from './snapshot/snapshot-stream.ts';
-import { Snapshotter, type SnapshotterOptions, type WrittenSnapshot } from './snapshotter.ts';
+import {
+  Snapshotter,
+  type SnapshotterOptions,
+  type SnapshotterPorts,
+  type WrittenSnapshot,
+} from './snapshotter.ts';
 
-export type StorageMaintenanceOptions = {
+export type StorageMaintenanceOptions = PurgerOptions & {
   readonly directories: DataDirectories;
   readonly checkpoints: CheckpointerOptions;
   readonly snapshots: Omit<SnapshotterOptions, 'directories' | 'snapCount' | 'replayedTxnCount'>;
   readonly retention: RetentionRule;
-  /** See PurgerOptions. */
-  readonly isFirstStart?: boolean;
   /** Interval between regular purges, in ms (`autopurge.purgeInterval`); null to never purge. */
   readonly purgeIntervalMs: number | null;
 };
 
-export type StorageMaintenancePorts = {
-  readonly database: Database;
-  readonly disk: Disk;
+export type StorageMaintenancePorts = Omit<SnapshotterPorts, 'events'> & {
   /** Store of the checkpoints; null to make none. */
   readonly store: CheckpointStore | null;
-  readonly gzip: GzipCodec;
-  readonly clock: LogClock;
-  readonly log: Log;
-  /** Returns a random number, uniform in [0, 1). */
-  readonly random: () => number;
   readonly events: StorageMaintenanceEvents;
 };
 
-export interface StorageMaintenanceEvents {
+export interface StorageMaintenanceEvents extends CutEvents {
   /**
    * Returns whether the database may contain transactions that will be truncated. If so, no state
    * of it is written to disk.
@@ -49,10 +41,6 @@ export interface StorageMaintenanceEvents {
   isUncertain(): boolean;
   /** Returns how many bytes can be written before disk space is low. */
   spareBytes(): number;
-  /** Called when later transactions belong in a new log file. */
-  onCut(): void;
-  /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
-  logged(zxid: Int64): Promise<void>;
   onCheckpoint(checkpoint: Checkpoint): void;
   onSnapshot(snapshot: WrittenSnapshot): void;
   onCheckpointFailed(error: Error): void;
@@ -197,15 +185,11 @@ export class StorageMaintenance {
     await purged;
   }
 
-  #purge(rule: RetentionRule = this.#options.retention): Promise<Purged> {
-    if (this.#options.purgeIntervalMs === null) {
-      return Promise.resolve({ fileCount: 0, byteCount: 0 });
-    }
-    return this.#purger.purge(rule, this.checkpointer?.zxid ?? null).then((purged) => {
-      if (purged.fileCount > 0) this.#ports.events.onPurged(purged);
-      this.#checkSpaceLater();
-      return purged;
-    });
+  async #purge(rule: RetentionRule = this.#options.retention): Promise<void> {
+    if (this.#options.purgeIntervalMs === null) return;
+    const purged = await this.#purger.purge(rule, this.checkpointer?.zxid ?? null);
+    if (purged.fileCount > 0) this.#ports.events.onPurged(purged);
+    this.#checkSpaceLater();
   }
 
   #crowdsDisk(logBytes: number, share: number): boolean {

@@ -2,7 +2,7 @@
  * What a backup job and a server say to each other. docs/reference/http.md describes the routes.
  */
 
-import { INTEGER, listOf, nullable, objectOf, type Shape, TEXT } from '../../lib/json-shape.ts';
+import { INTEGER, listOf, nullable, objectOf, type Shaped, TEXT } from '../../lib/json-shape.ts';
 
 export const BACKUP_ACTIONS = ['survey', 'read', 'snapshot', 'report'] as const;
 export type BackupAction = (typeof BACKUP_ACTIONS)[number];
@@ -37,26 +37,16 @@ export const SIZE_BYTES = 6;
 export const SILENCE_MS = 2000;
 
 /** Reply to a survey. zxid and digest are hexadecimal. */
-export type SurveyMessage = {
+export type SurveyMessage = Shaped<typeof SURVEY_MESSAGE>;
+export const SURVEY_MESSAGE = objectOf({
   /** Identifies the process and its history. Later requests repeat it. */
-  readonly source: string;
-  readonly zxid: string;
-  readonly digest: string | null;
-  readonly acceptedEpoch: number | null;
-  readonly currentEpoch: number | null;
-  readonly epochIds: string;
-  /** File names, in ascending order. */
-  readonly logs: readonly string[];
-  readonly snapshots: readonly string[];
-};
-
-export const SURVEY_MESSAGE: Shape<SurveyMessage> = objectOf<SurveyMessage>({
   source: TEXT,
   zxid: TEXT,
   digest: nullable(TEXT),
   acceptedEpoch: nullable(INTEGER),
   currentEpoch: nullable(INTEGER),
   epochIds: TEXT,
+  /** File names, in ascending order. */
   logs: listOf(TEXT),
   snapshots: listOf(TEXT),
 });

@@ -45,12 +45,8 @@ export async function loadState(
   let failure: BackupError | null = null;
   for await (const base of catalog.basesOf(zxid)) {
     try {
-      const state = await loadChain(
-        reader,
-        [...(await catalog.chain(base, zxid)), ...dropped],
-        options,
-        ports,
-      );
+      const files = [...(await catalog.chain(base, zxid)), ...dropped];
+      const state = await loadChain(reader, files, options, ports);
       if (failure !== null)
         ports.log.warn({ error: failure.message }, 'an older snapshot was used');
       return state;
@@ -85,10 +81,8 @@ export async function loadChain(
   const loaded = await loadDatabase(options, { ...ports, disk, checkpoints: null }).catch(
     (cause: unknown) => {
       if (!(cause instanceof RecoveryError)) throw cause;
-      const place = cause.offset === null ? cause.file : `${cause.file} at offset ${cause.offset}`;
-      throw new BackupError('DAMAGED', `${failure}: ${place}: ${cause.problem}; ${remedy}`, {
-        cause,
-      });
+      const message = `${failure}: ${cause.place}: ${cause.problem}; ${remedy}`;
+      throw new BackupError('DAMAGED', message, { cause });
     },
   );
   const { lastProcessedZxid, tree: nodes } = loaded.database;

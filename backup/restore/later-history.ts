@@ -10,7 +10,6 @@ import { zxidOf } from '../../storage/log/txn-log-format.ts';
 import { TxnLogReader } from '../../storage/log/txn-log-reader.ts';
 import { parseSnapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import { type ScanPorts, scanSnapshotFile } from '../../storage/snapshot/snapshot-scan.ts';
-import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { PersistedOffset } from '../../storage/tree/node-record.ts';
 import { UnsupportedTxnError } from '../../storage/txn/txn-codec.ts';
 import { TxnScanner } from '../../storage/txn/txn-scanner.ts';
@@ -67,12 +66,10 @@ class LaterReader implements LaterHistory {
   readonly damaged: string[] = [];
   longestTimeoutMs = 0;
   readonly #database: Database;
-  readonly #tree: DataTree;
   readonly #ports: ScanPorts;
 
   constructor(database: Database, ports: ScanPorts) {
     this.#database = database;
-    this.#tree = database.tree;
     this.#ports = ports;
   }
 
@@ -113,8 +110,9 @@ class LaterReader implements LaterHistory {
   }
 
   #noteSequence({ bytes, pathAt, pathBytes }: PathBytes, next: number): void {
-    const node = this.#tree.findBytes(bytes, pathAt, pathBytes);
-    if (node >= 0 && next > this.#tree.cversion(node)) this.#raise(this.#tree.path(node), next);
+    const { tree } = this.#database;
+    const node = tree.findBytes(bytes, pathAt, pathBytes);
+    if (node >= 0 && next > tree.cversion(node)) this.#raise(tree.path(node), next);
   }
 
   #raise(path: string, next: number): void {

@@ -1,6 +1,7 @@
+import { hasCode } from '../../lib/error-code.ts';
 import { withoutSlash } from '../../lib/file-path.ts';
 import { shellWord } from '../../lib/text/shell-word.ts';
-import { unlockDirectory } from '../../storage/disk/disk-promises.ts';
+import { lockDirectory, unlockDirectory } from '../../storage/disk/disk-promises.ts';
 import { readSmallFile } from '../../storage/disk/read-file.ts';
 import { replaceFile, temporaryPath } from '../../storage/disk/replace-file.ts';
 import { dataDirectories, zxidOfDataFile } from '../../storage/files/data-directories.ts';
@@ -53,7 +54,7 @@ export async function withFreeTarget<T>(
   try {
     for (const dir of new Set([snapDir, logDir])) {
       if ((await list(dir, disk)) === null) continue;
-      await lock(dir, disk);
+      await lockDirectory(disk, dir, inUse);
       locked.push(dir);
     }
     return await use(await examine(target, disk));
@@ -139,15 +140,10 @@ async function moveCommand(dir: string, disk: Disk): Promise<string> {
   return `mv ${shellWord(dir)} ${shellWord(aside)}`;
 }
 
-async function lock(dir: string, disk: Disk): Promise<void> {
-  try {
-    await disk.lockDirectory(dir);
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'EBUSY') throw error;
-    const problem = (error as Error).message.replace(/^EBUSY: /, '');
-    const message = `cannot restore: ${problem}; stop all servers of the ensemble first`;
-    throw new BackupError('OTHER_WRITER', message, { cause: error });
-  }
+function inUse(cause: Error): BackupError {
+  const problem = cause.message.replace(/^EBUSY: /, '');
+  const message = `cannot restore: ${problem}; stop all servers of the ensemble first`;
+  return new BackupError('OTHER_WRITER', message, { cause });
 }
 
 /** Returns the sorted names in a directory; null if it does not exist. */
@@ -155,7 +151,7 @@ async function list(dir: string, disk: Disk): Promise<readonly string[] | null> 
   try {
     return (await disk.listDirectory(dir))?.map(({ name }) => name).sort() ?? null;
   } catch (error) {
-    if ((error as { code?: unknown }).code !== 'ENOTDIR') throw error;
+    if (!hasCode(error, 'ENOTDIR')) throw error;
     throw refusal(dir, 'it is a file; name a directory');
   }
 }

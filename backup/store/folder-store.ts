@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto';
 import { nullIfMissing } from '../../lib/error-code.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { removeIfThere, unlockDirectory } from '../../storage/disk/disk-promises.ts';
+import { lockDirectory, removeIfThere, unlockDirectory } from '../../storage/disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../../storage/disk/new-file.ts';
-import { readSmallFile } from '../../storage/disk/read-file.ts';
+import { fileSize, readSmallFile, withOpenFile } from '../../storage/disk/read-file.ts';
 import { replaceFile, TEMPORARY_PREFIX, temporaryPath } from '../../storage/disk/replace-file.ts';
 import { zxidOfDataFile } from '../../storage/files/data-directories.ts';
 import { readEpochs, readMyid } from '../../storage/metadata/replica-metadata.ts';
-import type { Chunks, Disk, ReadableFile } from '../../storage/ports.ts';
+import type { Chunks, Disk } from '../../storage/ports.ts';
 import { BackupError } from '../backup-error.ts';
 import type { ListedObject, Versioned } from '../ports.ts';
 import { Checksum } from './checksum.ts';
@@ -61,10 +61,10 @@ export class FolderStore implements BackupStore {
   }
 
   read(key: string, offset: number, length: number): Promise<Buffer | null> {
-    return this.#withFile(this.pathOf(key), async (file) => {
+    return withOpenFile(this.#disk, this.pathOf(key), async (file) => {
       const bytes = Buffer.allocUnsafeSlow(length);
       return bytes.subarray(0, await file.read(bytes, 0, length, offset));
-    });
+    }).catch(nullIfMissing);
   }
 
   async list(since: { readonly zxid: Zxid }): Promise<ListedObject[]> {
@@ -72,7 +72,7 @@ export class FolderStore implements BackupStore {
     for (const key of await this.#names(this.version)) {
       const zxid = zxidOfDataFile(key);
       if (zxid === null ? !key.startsWith('index.') : compareInt64(zxid, since.zxid) < 0) continue;
-      const bytes = await this.#withFile(this.pathOf(key), async (file) => file.bytes);
+      const bytes = await fileSize(this.#disk, this.pathOf(key));
       if (bytes !== null) objects.push({ key, bytes });
     }
     return objects;
@@ -147,9 +147,9 @@ export class FolderStore implements BackupStore {
     const [written, found] = [new Checksum(), new Checksum()];
     await removeIfThere(this.#disk, temporary);
     await writeNewFile(temporary, written.passing(chunks), this.#disk);
-    await this.#withFile(temporary, async (file) => {
+    await withOpenFile(this.#disk, temporary, async (file) => {
       for await (const chunk of firstBytes(file, file.bytes)) found.add(chunk);
-    });
+    }).catch(nullIfMissing);
     await this.#checkHolder();
     if (found.bytes !== written.bytes || found.crc32 !== written.crc32) {
       throw new BackupError(
@@ -171,16 +171,11 @@ export class FolderStore implements BackupStore {
   }
 
   async #lockDirectory(): Promise<void> {
-    try {
-      await this.#disk.lockDirectory(this.version);
-      this.#isOpen = true;
-    } catch (error) {
-      if ((error as { code?: unknown }).code !== 'EBUSY') throw error;
-      throw new BackupError(
-        'OTHER_WRITER',
-        `${this.version} is in use by another okapi backup or by a server (${(error as Error).message}); wait until it ends, or stop it`,
-      );
-    }
+    await lockDirectory(this.#disk, this.version, ({ message }) => {
+      const text = `${this.version} is in use by another okapi backup or by a server (${message}); wait until it ends, or stop it`;
+      return new BackupError('OTHER_WRITER', text);
+    });
+    this.#isOpen = true;
   }
 
   async #checkHolder(): Promise<void> {
@@ -190,16 +185,6 @@ export class FolderStore implements BackupStore {
 
   async #names(directory: string): Promise<string[]> {
     return ((await this.#disk.listDirectory(directory)) ?? []).map(({ name }) => name);
-  }
-
-  /** Returns null if the file does not exist. */
-  async #withFile<T>(path: string, use: (file: ReadableFile) => Promise<T>): Promise<T | null> {
-    const file = await this.#disk.openForReading(path).catch(nullIfMissing);
-    try {
-      return file === null ? null : await use(file);
-    } finally {
-      await file?.close();
-    }
   }
 }
 

@@ -9,6 +9,7 @@
 import type { Int64 } from 'jute-ts';
 import { formatEpochIds, NO_EPOCH_IDS, parseEpochIds } from '../../election/membership/lineage.ts';
 import { decodeText } from '../../lib/decode-text.ts';
+import { int32ToHex } from '../../lib/int32.ts';
 import { parseTime } from '../../lib/text/moment.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import { int64FromHex, int64ToHex } from '../../protocol/int64.ts';
@@ -115,7 +116,7 @@ export function parsePage(bytes: Buffer, path: string): BackupFile[] {
 function objectJson(object: StoredObject): object {
   return {
     bytes: object.bytes,
-    crc32: int32Text(object.crc32),
+    crc32: int32ToHex(object.crc32),
     firstZxid: int64ToHex(object.firstZxid),
     lastZxid: int64ToHex(object.lastZxid),
   };
@@ -127,7 +128,7 @@ function fileJson(file: BackupFile): object {
     key: file.key === file.name ? undefined : file.key,
     kind: file.kind,
     ...objectJson(file),
-    lastEntry: file.lastEntry === null ? null : int32Text(file.lastEntry),
+    lastEntry: file.lastEntry === null ? null : int32ToHex(file.lastEntry),
     ...file.times,
     source: file.source,
     copied: isoUtcTime(file.copiedMs),
@@ -245,8 +246,4 @@ function timeOrNull(ms: number | null): string | null {
 
 function hexOrNull(value: Int64 | null): string | null {
   return value === null ? null : int64ToHex(value);
-}
-
-function int32Text(value: number): string {
-  return (value >>> 0).toString(16).padStart(8, '0');
 }

@@ -1,9 +1,8 @@
 import type { Int64 } from 'jute-ts';
-import type { Log } from '../../lib/log.ts';
 import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { closeFile, createFile, writeBytes } from '../disk/disk-promises.ts';
 import { type DataDirectories, findDataFiles } from '../files/data-directories.ts';
-import type { Disk, LogClock, WritableFile } from '../ports.ts';
+import type { StoragePorts, WritableFile } from '../ports.ts';
 import { purgeAuthors } from './author-purge.ts';
 import {
   AUTHOR_FILE_BYTES,
@@ -13,12 +12,6 @@ import {
   findAuthorFiles,
   throughLine,
 } from './authors.ts';
-
-export type AuthorWriterPorts = {
-  readonly disk: Disk;
-  readonly clock: LogClock;
-  readonly log: Log;
-};
 
 /** Minimum time between two writes, in ms. A killed process loses the lines of this time. */
 const WRITE_INTERVAL_MS = 20;
@@ -57,7 +50,7 @@ class PendingFile {
 export class AuthorWriter {
   readonly #directories: DataDirectories;
   readonly #dir: string;
-  readonly #ports: AuthorWriterPorts;
+  readonly #ports: StoragePorts;
   /** The oldest first. Only the last one can be `#current`. */
   readonly #pending: PendingFile[] = [];
   #current: PendingFile | null = null;
@@ -73,7 +66,7 @@ export class AuthorWriter {
   #isPaused = false;
   #isStopped = false;
 
-  constructor(directories: DataDirectories, ports: AuthorWriterPorts) {
+  constructor(directories: DataDirectories, ports: StoragePorts) {
     this.#directories = directories;
     this.#dir = authorsDirectory(directories.snapDir);
     this.#ports = ports;

@@ -2,6 +2,7 @@ import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
 import { copyWords } from '../../lib/copy-bytes.ts';
 import { viewOf } from '../../lib/view-of.ts';
 import { type ACL, readACL, sizeACL, writeACL } from '../../protocol/generated/data.ts';
+import { INT64_ZERO, int64FromNumber, int64ToNumber } from '../../protocol/int64.ts';
 import { CheckpointTable } from '../ports.ts';
 import type { NodeImage } from '../tree/node-image.ts';
 import { copyContent, STAT_PERSISTED_BYTES } from '../tree/node-record.ts';
@@ -61,11 +62,11 @@ export function encodeMeta(meta: CheckpointMeta): Buffer {
   const writer = new JuteWriter().reset(record, CRC_BYTES);
   writer.writeInt(CHECKPOINT_VERSION);
   writer.writeLong(meta.zxid);
-  writer.writeLongParts(Math.floor(meta.lastNodeId / 0x1_0000_0000), meta.lastNodeId | 0);
-  writer.writeLongParts(Math.floor(meta.nodeCount / 0x1_0000_0000), meta.nodeCount | 0);
+  writer.writeLong(int64FromNumber(meta.lastNodeId));
+  writer.writeLong(int64FromNumber(meta.nodeCount));
   writer.writeInt(meta.sessionCount);
   writer.writeInt((meta.digest === null ? 0 : HAS_DIGEST) | (time === undefined ? 0 : HAS_TIME));
-  writer.writeLong(meta.digest ?? { hi: 0, lo: 0 });
+  writer.writeLong(meta.digest ?? INT64_ZERO);
   if (time !== undefined) writer.writeLong(time);
   sealRecord(META_TABLE, 0, 0, viewOf(record), record.length);
   return record;
@@ -80,19 +81,14 @@ export function decodeMeta(record: Buffer): CheckpointMeta {
   }
   const reader = new JuteReader().reset(record, CRC_BYTES + 4);
   const zxid = reader.readLong();
-  const lastNodeId = readNumber(reader);
-  const nodeCount = readNumber(reader);
+  const lastNodeId = int64ToNumber(reader.readLong());
+  const nodeCount = int64ToNumber(reader.readLong());
   const sessionCount = reader.readInt();
   const flags = reader.readInt();
   const hasDigest = (flags & HAS_DIGEST) !== 0;
   const digest = reader.readLong();
   const meta = { zxid, lastNodeId, nodeCount, sessionCount, digest: hasDigest ? digest : null };
   return (flags & HAS_TIME) === 0 ? meta : { ...meta, time: reader.readLong() };
-}
-
-function readNumber(reader: JuteReader): number {
-  const hi = reader.readInt();
-  return hi * 0x1_0000_0000 + (reader.readInt() >>> 0);
 }
 
 export function encodeAcl(id: number, acl: readonly ACL[]): Buffer {

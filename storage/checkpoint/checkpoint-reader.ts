@@ -24,7 +24,6 @@ import {
 /** A database that was loaded from a checkpoint. */
 export type LoadedCheckpoint = {
   readonly database: Database;
-  readonly meta: CheckpointMeta;
   /** ACL ids that have a record in the store. */
   readonly aclIds: ReadonlySet<number>;
 };
@@ -92,51 +91,41 @@ export async function loadCheckpoint(
   } finally {
     progress.end();
   }
-  checkWhole(store, meta, database, options.digestEnabled);
+  checkWhole(store.path, meta, database);
   database.lastProcessedZxid = meta.zxid;
-  return { database, meta, aclIds };
+  return { database, aclIds };
 }
 
 /** The record is undamaged, but its parent is not in the tree. */
 function refused({ nodeId, aclKey }: NodeRecord, refusal: number): DamagedRecordError {
-  switch (refusal) {
-    case LoadRefusal.OUT_OF_ORDER:
-      return new DamagedRecordError(`node ${nodeId} is out of order`);
-    case LoadRefusal.UNKNOWN_ACL:
-      return new DamagedRecordError(`node ${nodeId} has ACL ${aclKey}, which does not exist`);
-    case LoadRefusal.SECOND_ROOT:
-      return new DamagedRecordError(`node ${nodeId} is a second root`);
-    case LoadRefusal.NOT_A_PATH:
-      return new DamagedRecordError(`node ${nodeId} has no path`);
-    default:
-      return new DamagedRecordError(`node ${nodeId} has no parent`);
-  }
+  const problems: Readonly<Record<number, string>> = {
+    [LoadRefusal.OUT_OF_ORDER]: 'is out of order',
+    [LoadRefusal.UNKNOWN_ACL]: `has ACL ${aclKey}, which does not exist`,
+    [LoadRefusal.SECOND_ROOT]: 'is a second root',
+    [LoadRefusal.NOT_A_PATH]: 'has no path',
+  };
+  return new DamagedRecordError(`node ${nodeId} ${problems[refusal] ?? 'has no parent'}`);
 }
 
 /** Each record is undamaged; these comparisons show whether records are missing. */
-function checkWhole(
-  store: CheckpointStore,
-  meta: CheckpointMeta,
-  database: Database,
-  comparesDigests: boolean,
-): void {
-  const { tree, sessions } = database;
+function checkWhole(path: string, meta: CheckpointMeta, { tree, sessions }: Database): void {
   // The root counts twice, because it has two names.
   const nodeCount = tree.nodeCount - 1;
   if (nodeCount !== meta.nodeCount) {
-    throw damaged(store, `it has ${nodeCount} nodes instead of ${meta.nodeCount}`);
+    throw damagedCheckpoint(path, `it has ${nodeCount} nodes instead of ${meta.nodeCount}`);
   }
   if (sessions.size !== meta.sessionCount) {
     const problem = `it has ${sessions.size} sessions instead of ${meta.sessionCount}`;
-    throw damaged(store, problem);
+    throw damagedCheckpoint(path, problem);
   }
-  if (!comparesDigests || meta.digest === null || equalInt64(meta.digest, tree.digest)) return;
+  if (!tree.digestEnabled || meta.digest === null || equalInt64(meta.digest, tree.digest)) return;
   const [expected, found] = [zxidToString(meta.digest), zxidToString(tree.digest)];
-  throw damaged(store, `the digest of its tree is ${found} instead of ${expected}`);
+  throw damagedCheckpoint(path, `the digest of its tree is ${found} instead of ${expected}`);
 }
 
 function toRecoveryError(store: CheckpointStore, error: unknown): unknown {
-  if (error instanceof DamagedRecordError) return damaged(store, error.message, error);
+  if (error instanceof DamagedRecordError)
+    return damagedCheckpoint(store.path, error.message, error);
   if (!(error instanceof UnknownVersionError)) return error;
   return new RecoveryError({
     code: 'UNKNOWN_CHECKPOINT',
@@ -145,10 +134,6 @@ function toRecoveryError(store: CheckpointStore, error: unknown): unknown {
     remedy: 'start the version of the server that wrote it',
     cause: error,
   });
-}
-
-function damaged(store: CheckpointStore, problem: string, cause?: unknown): RecoveryError {
-  return damagedCheckpoint(store.path, problem, cause);
 }
 
 /** Creates the error of a damaged checkpoint. */

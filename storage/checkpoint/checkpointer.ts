@@ -1,11 +1,12 @@
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
+import { RetryDelay } from '../../lib/retry-delay.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts';
 import type { Database } from '../database.ts';
 import { withJitter } from '../jitter.ts';
-import type { CheckpointStore, LogClock } from '../ports.ts';
+import type { CheckpointStore, CutEvents, LogClock } from '../ports.ts';
 import { expectedSnapshotBytes } from '../snapshot/snapshot-file.ts';
 import { PAUSE_MS, STEP_NODES, TimeSlices } from '../time-slices.ts';
 import { NodeRecordWriter } from './checkpoint-codec.ts';
@@ -38,7 +39,7 @@ export type CheckpointerPorts = {
 };
 
 /** Receives the result of each checkpoint. */
-export interface CheckpointerEvents {
+export interface CheckpointerEvents extends CutEvents {
   /**
    * Returns whether a checkpoint must wait because other heavy work is in progress; `cutIfDue`
    * reports the end of it.
@@ -46,10 +47,6 @@ export interface CheckpointerEvents {
   mustWait(checkpoint: { readonly isUrgent: boolean }): boolean;
   /** Returns whether so many bytes of logs take too much of the disk to wait for other limits. */
   crowdsDisk(logBytes: number): boolean;
-  /** Called when later transactions belong in a new log file. */
-  onCut(): void;
-  /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
-  logged(zxid: Int64): Promise<void>;
   /**
    * Called after a checkpoint of the database at `zxid` is durable: older logs are not needed any
    * more.
@@ -69,8 +66,6 @@ export type Checkpoint = {
   readonly byteCount: number;
   /** Time from the cut until it was durable. */
   readonly ms: number;
-  /** Longest time for which the event loop was blocked. */
-  readonly maxSliceMs: number;
 };
 
 /** State after recovery. */
@@ -103,8 +98,7 @@ const WORK = { bytes: 1024, perTxn: 5 } as const;
  */
 const CATCH_UP = { fromPart: 1 / 4, ratio: 4 } as const;
 /** Delay after a failure; a full disk needs time. It doubles after each further failure. */
-const FIRST_RETRY_MS = 30_000;
-const MAX_RETRY_MS = MAX_AGE_MS;
+const RETRY = { firstMs: 30_000, maxMs: MAX_AGE_MS } as const;
 /** Queued bytes above which the background work pauses. */
 const MAX_QUEUED_BYTES = 8 << 20;
 /**
@@ -160,7 +154,7 @@ export class Checkpointer {
   /** Whether the next checkpoint is due by time, however little has changed. */
   #isOld = false;
   readonly #availability: StoreAvailability;
-  #retryMs: number = FIRST_RETRY_MS;
+  readonly #retryDelay: RetryDelay = new RetryDelay(RETRY);
   /**
    * Whether the last one has failed and the delay after it has not ended, however much was written.
    */
@@ -436,7 +430,7 @@ export class Checkpointer {
       this.#checkSize(run);
       this.#stored = stored;
       this.#zxid = zxid;
-      this.#retryMs = FIRST_RETRY_MS;
+      this.#retryDelay.reset();
       this.#isRetryPending = false;
       this.#end(run);
       const ms = clock.monotonicMs() - run.startMs;
@@ -452,7 +446,7 @@ export class Checkpointer {
         },
         'wrote a checkpoint',
       );
-      events.onCheckpoint({ zxid, nodeCount, removedCount, byteCount, ms, maxSliceMs });
+      events.onCheckpoint({ zxid, nodeCount, removedCount, byteCount, ms });
       if (this.#hasExcessChanges) this.cutIfDue();
     } catch (error) {
       this.#fail(run, error);
@@ -496,15 +490,9 @@ export class Checkpointer {
         'cannot write a checkpoint; no data is lost, because the previous checkpoint and the log are complete; the server retries',
       );
       this.#isRetryPending = !this.#stopping;
-      if (!this.#stopping) this.#wait(this.#nextRetryMs());
+      if (!this.#stopping) this.#wait(this.#retryDelay.next());
     }
     events.onFailed(problem);
-  }
-
-  #nextRetryMs(): number {
-    const retryMs = this.#retryMs;
-    this.#retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
-    return retryMs;
   }
 
   #end(run: Run): void {

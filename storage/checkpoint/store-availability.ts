@@ -1,4 +1,5 @@
 import type { Log } from '../../lib/log.ts';
+import { RetryDelay } from '../../lib/retry-delay.ts';
 import type { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts';
 import type { CheckpointStore, LogClock } from '../ports.ts';
 
@@ -13,8 +14,7 @@ export type StoreAvailabilityPorts = {
 };
 
 /** A lock service may come late. */
-const FIRST_RETRY_MS = 30_000;
-const MAX_RETRY_MS = 10 * 60_000;
+const RETRY = { firstMs: 30_000, maxMs: 10 * 60_000 } as const;
 
 /**
  * Whether checkpoints can be used here. Logs once if not, and looks now and then whether that is
@@ -23,7 +23,7 @@ const MAX_RETRY_MS = 10 * 60_000;
 export class StoreAvailability {
   readonly #ports: StoreAvailabilityPorts;
   #isAvailable: boolean;
-  #retryMs: number = FIRST_RETRY_MS;
+  readonly #retryDelay: RetryDelay = new RetryDelay(RETRY);
   #timer: { cancel(): void } | null = null;
   #isStopping = false;
   #work: Promise<void> = Promise.resolve();
@@ -62,10 +62,9 @@ export class StoreAvailability {
   #retryLater(): void {
     if (this.#isStopping) return;
     this.#timer?.cancel();
-    this.#timer = this.#ports.clock.setTimer(this.#retryMs, () => {
+    this.#timer = this.#ports.clock.setTimer(this.#retryDelay.next(), () => {
       this.#work = this.#retry();
     });
-    this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
   }
 
   async #retry(): Promise<void> {
@@ -80,7 +79,7 @@ export class StoreAvailability {
     }
     if (this.#isStopping) return;
     this.#isAvailable = true;
-    this.#retryMs = FIRST_RETRY_MS;
+    this.#retryDelay.reset();
     log.info({ path: store.path }, 'checkpoints are available again');
     onAvailable();
   }

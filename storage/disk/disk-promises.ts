@@ -4,7 +4,7 @@
  */
 
 import { basename, dirname } from 'node:path';
-import { nullIfMissing } from '../../lib/error-code.ts';
+import { hasCode, nullIfMissing } from '../../lib/error-code.ts';
 import type { CreateFileOptions, Disk, Done, WritableFile } from '../ports.ts';
 
 /** `Disk.createFile`. */
@@ -34,6 +34,17 @@ export function closeFile(file: WritableFile): Promise<void> {
 /** `Disk.syncDirectory` of the directory that a file is in. */
 export function syncDirectoryOf(disk: Disk, path: string): Promise<void> {
   return settled((done) => disk.syncDirectory(dirname(path), done));
+}
+
+/** `Disk.lockDirectory`, which rejects with the result of `inUse` in place of EBUSY. */
+export function lockDirectory(
+  disk: Disk,
+  path: string,
+  inUse: (cause: Error) => Error,
+): Promise<void> {
+  return disk.lockDirectory(path).catch((error: Error) => {
+    throw hasCode(error, 'EBUSY') ? inUse(error) : error;
+  });
 }
 
 /** `Disk.unlockDirectory`. */

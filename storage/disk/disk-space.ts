@@ -1,5 +1,4 @@
-import type { Log } from '../../lib/log.ts';
-import type { Disk, DiskSpace, LogClock } from '../ports.ts';
+import type { DiskSpace, StoragePorts } from '../ports.ts';
 
 export type DiskSpaceMonitorOptions = {
   /** The directories that grow. Each may be on its own file system. */
@@ -11,12 +10,7 @@ export type DiskSpaceMonitorOptions = {
   readonly lowWaterBytes: number | null;
 };
 
-export type DiskSpaceMonitorPorts = {
-  readonly disk: Disk;
-  readonly clock: LogClock;
-  readonly log: Log;
-  readonly events: DiskSpaceEvents;
-};
+export type DiskSpaceMonitorPorts = StoragePorts & { readonly events: DiskSpaceEvents };
 
 export interface DiskSpaceEvents {
   /**

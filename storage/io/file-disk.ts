@@ -11,8 +11,9 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { nullIfMissing } from '../../lib/error-code.ts';
+import { hasCode, nullIfMissing } from '../../lib/error-code.ts';
 import { isVolumeFailure } from '../disk/disk-full.ts';
+import { syncDirectoryOf } from '../disk/disk-promises.ts';
 import type {
   CreateFileDone,
   CreateFileOptions,
@@ -60,6 +61,9 @@ export type FileDiskOptions = {
 const DEFAULT_SYNC_METHOD: SyncMethod = process.platform === 'linux' ? 'o_dsync' : 'fdatasync';
 
 const PUBLIC_MODE = 0o644;
+
+/** Errors of a file system without links, or with no more for a file: exFAT, some network shares. */
+const WITHOUT_LINKS = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK'];
 
 /** Implements Disk with the files of this machine, through Node's `fs`. */
 export class FileDisk implements Disk {
@@ -116,7 +120,7 @@ export class FileDisk implements Disk {
     if (isRoot) await inheritOwners(absolute, firstMade);
     // Each new directory is a new name in its parent, which must be synced too.
     for (let made = absolute; made.length >= firstMade.length; made = path.dirname(made)) {
-      await this.#syncDirectoryOf(made);
+      await syncDirectoryOf(this, made);
     }
   }
 
@@ -173,43 +177,35 @@ export class FileDisk implements Disk {
 
   async remove(file: string): Promise<void> {
     await removeFile(file);
-    await this.#syncDirectoryOf(file);
+    await syncDirectoryOf(this, file);
   }
 
   async rename(from: string, to: string): Promise<void> {
     await renameFile(from, to);
-    await this.#syncDirectoryOf(to);
-    if (path.dirname(from) !== path.dirname(to)) await this.#syncDirectoryOf(from);
+    await syncDirectoryOf(this, to);
+    if (path.dirname(from) !== path.dirname(to)) await syncDirectoryOf(this, from);
   }
 
   async link(from: string, to: string): Promise<void> {
     try {
       await promises.link(from, to);
     } catch (error) {
-      if (!isWithoutLinks(error as NodeJS.ErrnoException)) throw error;
+      if (!hasCode(error, ...WITHOUT_LINKS)) throw error;
       await promises.copyFile(from, to, constants.COPYFILE_EXCL);
       await this.syncFile(to);
     }
-    await this.#syncDirectoryOf(to);
+    await syncDirectoryOf(this, to);
   }
 
   async removeDirectory(directory: string): Promise<void> {
     await promises.rmdir(directory);
-    await this.#syncDirectoryOf(directory);
+    await syncDirectoryOf(this, directory);
   }
 
   async space(file: string): Promise<DiskSpace> {
     const stats = await promises.statfs(file);
     const blockBytes = await blockBytesOf(file, stats);
     return { freeBytes: stats.bavail * blockBytes, totalBytes: stats.blocks * blockBytes };
-  }
-
-  #syncDirectoryOf(file: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.syncDirectory(path.dirname(file), (error) =>
-        error === null ? resolve() : reject(error),
-      );
-    });
   }
 }
 
@@ -255,15 +251,6 @@ function kindOf(entry: { isFile(): boolean; isDirectory(): boolean }): Directory
   return entry.isDirectory() ? 'directory' : 'other';
 }
 
-/**
- * Returns whether an error means that the file system does not support links, or no more for this
- * file, as exFAT and some network shares.
- */
-function isWithoutLinks({ code }: NodeJS.ErrnoException): boolean {
-  const codes = ['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK'];
-  return code !== undefined && codes.includes(code);
-}
-
 const makeDirectories = promisify(mkdir);
 const removeFile = promisify(unlink);
 
@@ -285,12 +272,8 @@ class OpenFile implements WritableFile {
       } else if (written < length) {
         // The system may write fewer bytes than requested, usually because the disk is full.
         // Writing the rest then returns the error.
-        if (written === 0)
-          done(
-            new Error(
-              `cannot write ${this.#path} at offset ${position}: the system accepted no bytes`,
-            ),
-          );
+        const problem = `cannot write ${this.#path} at offset ${position}: the system accepted no bytes`;
+        if (written === 0) done(new Error(problem));
         else this.write(bytes, offset + written, length - written, position + written, done);
       } else if (this.#syncsAfterWrite) {
         fdatasync(this.#fd, done);

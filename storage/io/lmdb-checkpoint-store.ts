@@ -67,10 +67,10 @@ type Waiting = {
 export class LmdbCheckpointStore implements CheckpointStore {
   readonly path: string;
   fileBytes = 0;
+  unavailable: CheckpointsUnavailableError | null = null;
   readonly #access: LmdbAccess;
   #worker: Worker | null = null;
   #hasWorked = false;
-  #unavailable: CheckpointsUnavailableError | null = null;
   /** Requests that wait for an answer, in order. */
   readonly #waiting: Waiting[] = [];
   #transaction: LmdbTransaction | null = null;
@@ -86,10 +86,6 @@ export class LmdbCheckpointStore implements CheckpointStore {
     withholdNativeFiles();
   }
 
-  get unavailable(): CheckpointsUnavailableError | null {
-    return this.#unavailable;
-  }
-
   async open(): Promise<Buffer | null> {
     // Without a file, there is nothing that the worker could open, and it takes as long to start as
     // a whole server.
@@ -101,7 +97,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
 
   async prepare(): Promise<void> {
     await this.#ask({ kind: 'prepare' });
-    this.#unavailable = null;
+    this.unavailable = null;
   }
 
   async read(
@@ -146,7 +142,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
     }
     // With read access, the worker must stay, because a new one could see another state of the
     // checkpoint.
-    if (bytes > LARGE_TABLE_BYTES && this.#access === 'write') await this.#release();
+    if (bytes > LARGE_TABLE_BYTES && this.#access === 'write') await this.close();
   }
 
   begin(base: Buffer | null): CheckpointTransaction {
@@ -155,7 +151,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
       post: (request) => this.#post(request),
       ask: (request) => this.#ask(request),
       onCommitted: async () => {
-        this.#unavailable = null;
+        this.unavailable = null;
         // The commit is durable, so it must not fail any more.
         this.fileBytes = await this.#removableBytes().catch(() => 0);
         // A crash during `setAside` leaves it.
@@ -173,7 +169,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
   async setAside(path: string | null): Promise<void> {
     if (this.#access !== 'write')
       throw new Error(`cannot write ${this.path}: it is open for reading only`);
-    await this.#release();
+    await this.close();
     // A partly removed checkpoint could not be opened, so rename it before removing it.
     const target = path ?? this.#removedPath;
     if (path === null) await rm(target, { recursive: true, force: true });
@@ -186,7 +182,12 @@ export class LmdbCheckpointStore implements CheckpointStore {
   }
 
   async close(): Promise<void> {
-    await this.#release();
+    const worker = this.#worker;
+    if (worker === null) return;
+    await this.#ask({ kind: 'release' });
+    this.#worker = null;
+    this.#transaction = null;
+    await worker.terminate();
   }
 
   get #removedPath(): string {
@@ -199,15 +200,6 @@ export class LmdbCheckpointStore implements CheckpointStore {
     const isLinked = (await lstat(this.path)).isSymbolicLink() || file.isSymbolicLink();
     const isMounted = (await stat(this.path)).dev !== (await stat(dirname(this.path))).dev;
     return isLinked || isMounted ? 0 : file.size;
-  }
-
-  async #release(): Promise<void> {
-    const worker = this.#worker;
-    if (worker === null) return;
-    await this.#ask({ kind: 'release' });
-    this.#worker = null;
-    this.#transaction = null;
-    await worker.terminate();
   }
 
   /**
@@ -278,8 +270,8 @@ export class LmdbCheckpointStore implements CheckpointStore {
 
   #becomeUnavailable(problem: string, code: string | null): CheckpointsUnavailableError {
     const stored = this.#storedMeta();
-    this.#unavailable = new CheckpointsUnavailableError({ path: this.path, problem, code, stored });
-    return this.#unavailable;
+    this.unavailable = new CheckpointsUnavailableError({ path: this.path, problem, code, stored });
+    return this.unavailable;
   }
 
   /**

@@ -1,11 +1,11 @@
-import { closeSync, openSync, statSync } from 'node:fs';
+import { fstatSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { RootDatabase } from 'lmdb';
 import { openNativeFiles } from '../../lib/io/native-files.ts';
 import { FILE_MODE } from './file-access.ts';
 import { systemCodeOf } from './lmdb-error.ts';
-import { readMetaPage } from './lmdb-file.ts';
+import { readMetaPage, withOpenFileSync } from './lmdb-file.ts';
 
 /** The package has one file for `require`, which loads in half the time of its modules. */
 const { open } = createRequire(import.meta.url)('lmdb') as typeof import('lmdb');
@@ -128,14 +128,7 @@ function statsOf(db: LmdbDatabase): Stats {
   return stats;
 }
 
-/** Not the size of the file, which can have uncommitted pages at its end. */
 function usedBytesOf(file: string): number {
-  if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) === 0) return 0;
-  const fd = openSync(file, 'r');
-  try {
-    const { lastPage, pageBytes } = readMetaPage(fd);
-    return (lastPage + 1) * pageBytes;
-  } finally {
-    closeSync(fd);
-  }
+  const read = (fd: number): number => (fstatSync(fd).size === 0 ? 0 : readMetaPage(fd).usedBytes);
+  return withOpenFileSync(file, read) ?? 0;
 }

@@ -1,5 +1,6 @@
 /** Checks of the file of an LMDB environment that are needed before it is mapped. */
 import { closeSync, fstatSync, openSync, readSync, truncateSync } from 'node:fs';
+import { nullIfMissing } from '../../lib/error-code.ts';
 
 /** The file is damaged. */
 export class DamagedFileError extends Error {
@@ -43,32 +44,33 @@ export function checkSize(file: string): void {
  * @throws DamagedFileError if more is missing
  */
 export function lackingSize(file: string): number | null {
+  return withOpenFileSync(file, (fd) => {
+    if (fstatSync(fd).size === 0) return null;
+    const { usedBytes, pageBytes } = readMetaPage(fd);
+    // Read the size last: a server that has the file open extends it before it updates the meta
+    // page.
+    const { size } = fstatSync(fd);
+    if (size >= usedBytes) return null;
+    if (usedBytes - size > UNWRITTEN_PAGES * pageBytes) {
+      throw new DamagedFileError(`it is truncated to ${size} of ${usedBytes} bytes`);
+    }
+    return usedBytes;
+  });
+}
+
+/** Opens a file for one use. Returns null if it does not exist. */
+export function withOpenFileSync<T>(file: string, use: (fd: number) => T): T | null {
   let fd: number;
   try {
     fd = openSync(file, 'r');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
+    return nullIfMissing(error);
   }
   try {
-    if (fstatSync(fd).size === 0) return null;
-    const needed = neededBytes(fd);
-    // Read the size last: a server that has the file open extends it before it updates the meta
-    // page.
-    const { size } = fstatSync(fd);
-    if (size >= needed.bytes) return null;
-    if (needed.bytes - size > UNWRITTEN_PAGES * needed.pageBytes) {
-      throw new DamagedFileError(`it is truncated to ${size} of ${needed.bytes} bytes`);
-    }
-    return needed.bytes;
+    return use(fd);
   } finally {
     closeSync(fd);
   }
-}
-
-function neededBytes(fd: number): { readonly bytes: number; readonly pageBytes: number } {
-  const { lastPage, pageBytes } = readMetaPage(fd);
-  return { bytes: (lastPage + 1) * pageBytes, pageBytes };
 }
 
 /** Facts about the file as of the last committed LMDB transaction. */
@@ -76,7 +78,8 @@ export type LmdbMetaPage = {
   readonly pageBytes: number;
   /** Root page of the records; `NO_PAGE` if there are none. */
   readonly rootPage: number;
-  readonly lastPage: number;
+  /** Not the size of the file, which can have uncommitted pages at its end. */
+  readonly usedBytes: number;
   readonly txnId: number;
 };
 
@@ -100,10 +103,11 @@ function readMeta(fd: number, position: number): LmdbMetaPage | null {
   if (readSync(fd, page, 0, page.length, position) < page.length) return null;
   if (page.readUInt32LE(LmdbMeta.MAGIC) !== LMDB_MAGIC) return null;
   if (page.readUInt32LE(LmdbMeta.VERSION) !== LMDB_VERSION) return null;
+  const pageBytes = page.readUInt32LE(LmdbMeta.PAGE_BYTES);
   return {
-    pageBytes: page.readUInt32LE(LmdbMeta.PAGE_BYTES),
+    pageBytes,
     rootPage: readLongLE(page, LmdbMeta.ROOT_PAGE),
-    lastPage: readLongLE(page, LmdbMeta.LAST_PAGE),
+    usedBytes: (readLongLE(page, LmdbMeta.LAST_PAGE) + 1) * pageBytes,
     txnId: readLongLE(page, LmdbMeta.TXN_ID),
   };
 }

@@ -2,8 +2,8 @@
  * The record that describes a checkpoint, and how to read it if LMDB cannot open the file. A start
  * needs it to determine up to which transaction the other files must lead.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
-import { DamagedFileError, NO_PAGE, readMetaPage } from './lmdb-file.ts';
+import { readSync } from 'node:fs';
+import { DamagedFileError, NO_PAGE, readMetaPage, withOpenFileSync } from './lmdb-file.ts';
 
 /** The last version of the format that `LmdbRecords` writes. */
 const LAYOUT = 1;
@@ -55,19 +55,8 @@ const MAX_LEVELS = 32;
  * @throws DamagedFileError; the system's errors
  */
 export function readMetaOf(file: string): Buffer | null {
-  let fd: number;
-  try {
-    fd = openSync(file, 'r');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
-  try {
-    const value = readMetaRecord(fd);
-    return value === null ? null : decodeMetaRecord(value).meta;
-  } finally {
-    closeSync(fd);
-  }
+  const value = withOpenFileSync(file, readMetaRecord);
+  return value === null ? null : decodeMetaRecord(value).meta;
 }
 
 /** Returns the value of the first record; null if it has another key or does not exist. */

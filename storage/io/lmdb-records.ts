@@ -1,5 +1,6 @@
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import type { Transaction } from 'lmdb';
+import { finish } from '../../lib/steps.ts';
 import {
   type ChangedBlock,
   type ChangeList,
@@ -175,13 +176,13 @@ export class LmdbRecords {
 
   /** Writes lists of changes. They take effect with `commit`. */
   write(lists: readonly Buffer[]): void {
-    if (this.#isFirst) complete(this.#applyDirectly(lists));
+    if (this.#isFirst) finish(this.#applyDirectly(lists));
     else this.#write(bytesOf(lists), () => this.#putLists(lists));
   }
 
   /** Writes the last lists, and commits all of them. */
   commit(lists: readonly Buffer[], meta: Buffer): void {
-    if (this.#isFirst) complete(this.#applyDirectly(lists));
+    if (this.#isFirst) finish(this.#applyDirectly(lists));
     this.#write(this.#isFirst ? 0 : bytesOf(lists), () => {
       if (!this.#isFirst) this.#putLists(lists);
       this.#putMeta(meta, this.#writtenList);
@@ -463,11 +464,6 @@ function addStored({ block, large }: StoredBlock, records: BlockRecords): BlockR
   });
   if (block !== null) readBlock(block, records);
   return records;
-}
-
-/** Runs all steps. */
-function complete(steps: Iterator<void>): void {
-  while (steps.next().done !== true);
 }
 
 function numberOf(key: Buffer): number {

@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { hasCode } from '../../lib/error-code.ts';
 import { lackingSize } from './lmdb-file.ts';
 
 /**
@@ -82,8 +83,7 @@ function canEnter(lockFile: string): boolean {
     accessSync(lockFile, constants.R_OK | constants.W_OK);
     return true;
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'EROFS') return false;
+    if (hasCode(error, 'ENOENT', 'EROFS')) return false;
     throw error;
   }
 }

@@ -25,8 +25,7 @@ export class NodeGzip implements GzipCodec {
  * the previous one.
  */
 async function* through(transform: Gzip | Gunzip, chunks: Chunks): AsyncGenerator<Buffer> {
-  const feeder = new Feeder(transform);
-  const fed = feeder.feed(chunks).catch((error: unknown) => {
+  const fed = feed(transform, chunks).catch((error: unknown) => {
     transform.destroy(error instanceof Error ? error : new Error(String(error)));
   });
   try {
@@ -38,31 +37,19 @@ async function* through(transform: Gzip | Gunzip, chunks: Chunks): AsyncGenerato
 }
 
 /** Writes chunks to a transform, one after the other, until it is closed for any reason. */
-class Feeder {
-  readonly #transform: Gzip | Gunzip;
-  #onClosed: () => void = () => {};
-
-  constructor(transform: Gzip | Gunzip) {
-    this.#transform = transform;
-    // A transform that fails or is destroyed never calls back for the current chunk.
-    transform.once('close', () => this.#onClosed());
-  }
-
-  async feed(chunks: Chunks): Promise<void> {
-    for await (const chunk of chunks) {
-      if (this.#transform.destroyed) return;
-      await this.#write(chunk);
-    }
-    if (!this.#transform.destroyed) this.#transform.end();
-  }
-
-  #write(chunk: Buffer): Promise<void> {
-    return new Promise((resolve) => {
-      this.#onClosed = resolve;
+async function feed(transform: Gzip | Gunzip, chunks: Chunks): Promise<void> {
+  let onClosed = (): void => {};
+  // A transform that fails or is destroyed never calls back for the current chunk.
+  transform.once('close', () => onClosed());
+  for await (const chunk of chunks) {
+    if (transform.destroyed) return;
+    await new Promise<void>((resolve) => {
+      onClosed = resolve;
       // Errors are thrown to the reader of the output.
-      this.#transform.write(chunk, () => resolve());
+      transform.write(chunk, () => resolve());
     });
   }
+  if (!transform.destroyed) transform.end();
 }
 
 function isZlibError(error: unknown): error is Error {

@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { hasCode } from '../../lib/error-code.ts';
 import { compareInt64, incrementInt64 } from '../../protocol/int64.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import {
@@ -6,6 +7,7 @@ import {
   type ReplacedFacts,
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
+import { logsFrom } from '../log/log-search.ts';
 import type { Disk } from '../ports.ts';
 import { listFileSizes } from '../retention/file-listing.ts';
 
@@ -39,10 +41,7 @@ export async function keepHistory(
     if (compareInt64(ofFile, base?.zxid ?? zxid) < 0) continue;
     await link(path, `${folder.directories.snapDir}/${name}`, disk);
   }
-  const next = base === undefined ? null : incrementInt64(base.zxid);
-  const first =
-    next === null ? 0 : logs.findLastIndex((file) => compareInt64(file.zxid, next) <= 0);
-  for (const { name, path } of logs.slice(Math.max(first, 0))) {
+  for (const { name, path } of base ? logsFrom(logs, incrementInt64(base.zxid)) : logs) {
     await link(path, `${folder.directories.logDir}/${name}`, disk);
   }
 }
@@ -52,6 +51,6 @@ async function link(from: string, to: string, disk: Disk): Promise<void> {
     await disk.link(from, to);
   } catch (error) {
     // The link was created by an earlier call.
-    if ((error as { code?: unknown }).code !== 'EEXIST') throw error;
+    if (!hasCode(error, 'EEXIST')) throw error;
   }
 }

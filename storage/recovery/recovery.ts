@@ -1,10 +1,9 @@
 import type { Int64 } from 'jute-ts';
-import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { StoredCheckpoint } from '../checkpoint/checkpoint-writer.ts';
 import { Database } from '../database.ts';
-import { unlockDirectory } from '../disk/disk-promises.ts';
+import { lockDirectory, unlockDirectory } from '../disk/disk-promises.ts';
 import {
   type DataDirectories,
   type DataDirectoryOptions,
@@ -14,47 +13,31 @@ import {
 import { namesIn } from '../files/newest-data.ts';
 import type { TornTail } from '../log/log-replay.ts';
 import { METADATA } from '../metadata/metadata-names.ts';
-import {
-  type CheckpointStore,
-  type Disk,
-  type Garbage,
-  type LogClock,
-  type Progress,
-  SILENT_PROGRESS,
-} from '../ports.ts';
+import { type Disk, type Progress, SILENT_PROGRESS } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { writeSnapshotFile } from '../snapshot/snapshot-file.ts';
-import type { CompressionPorts } from '../snapshot/snapshot-stream.ts';
-import type { DataTreeOptions } from '../tree/data-tree.ts';
-import { type LoadedDatabase, loadDatabase } from './load-database.ts';
+import {
+  type LoadedDatabase,
+  type LoadOptions,
+  type LoadPorts,
+  loadDatabase,
+} from './load-database.ts';
 import { completeReplacement } from './replace-history.ts';
 import { copyUncleanEnd, setAside } from './set-aside.ts';
 import type { SkippedFile, StartCandidate } from './starting-point.ts';
 
-export type RecoveryOptions = DataDirectoryOptions & {
-  readonly tree: DataTreeOptions;
-  /**
-   * Whether a server without data starts with an empty tree (`db.autocreate`). Otherwise this
-   * requires a file `initialize`.
-   */
-  readonly dbAutocreate: boolean;
-  /**
-   * Whether logs may begin with any transaction without a snapshot before them
-   * (`snapshot.trust.empty`).
-   */
-  readonly trustEmptySnapshot: boolean;
-};
+export type RecoveryOptions = DataDirectoryOptions &
+  Pick<LoadOptions, 'tree' | 'trustEmptySnapshot'> & {
+    /**
+     * Whether a server without data starts with an empty tree (`db.autocreate`). Otherwise this
+     * requires a file `initialize`.
+     */
+    readonly dbAutocreate: boolean;
+  };
 
-export type RecoveryPorts = CompressionPorts & {
-  readonly disk: Disk;
-  readonly clock: LogClock;
-  readonly log: Log;
-  /** Store of the checkpoints; null if there is none. */
-  readonly checkpoints: CheckpointStore | null;
+export type RecoveryPorts = Omit<LoadPorts, 'progress'> & {
   /** Receives the progress of loading. By default it is not reported. */
   readonly progress?: Progress;
-  /** Collects what loading leaves behind. By default that is left to V8. */
-  readonly memory?: Garbage | null;
   /**
    * Judges the data before any file is changed, and resolves with whether it is
    * damaged. Unless it rejects, recovery continues after an error, with an empty placeholder.
@@ -142,7 +125,7 @@ export async function recover(options: RecoveryOptions, ports: RecoveryPorts): P
   const locked: string[] = [];
   try {
     for (const dir of new Set([directories.logDir, directories.snapDir])) {
-      await lock(dir, disk);
+      await lockDirectory(disk, dir, (cause) => inUse(dir, cause));
       locked.push(dir);
     }
     return await recoverFrom({ ...directories, isLogDirNew }, options, ports);
@@ -163,19 +146,10 @@ export async function lacksLogDir(
   return logDir !== snapDir && (await disk.listDirectory(logDir)) === null;
 }
 
-async function lock(dir: string, disk: Disk): Promise<void> {
-  try {
-    await disk.lockDirectory(dir);
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== 'EBUSY') throw error;
-    throw new RecoveryError({
-      code: 'DIRECTORY_IN_USE',
-      file: dir,
-      problem: (error as Error).message,
-      remedy: 'stop that server, or give this one a dataDir and dataLogDir of its own',
-      cause: error,
-    });
-  }
+function inUse(file: string, cause: Error): RecoveryError {
+  const problem = cause.message;
+  const remedy = 'stop that server, or give this one a dataDir and dataLogDir of its own';
+  return new RecoveryError({ code: 'DIRECTORY_IN_USE', file, problem, remedy, cause });
 }
 
 async function recoverFrom(

@@ -1,5 +1,4 @@
 import { basename } from 'node:path';
-import type { Log } from '../../lib/log.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../disk/new-file.ts';
@@ -13,7 +12,7 @@ import {
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
 import type { LogReplay } from '../log/log-replay.ts';
-import type { CheckpointStore, Disk, LogClock } from '../ports.ts';
+import type { CheckpointStore, Disk, LogClock, StoragePorts } from '../ports.ts';
 import type { SkippedFile } from './starting-point.ts';
 
 /**
@@ -33,12 +32,7 @@ import type { SkippedFile } from './starting-point.ts';
 export async function setAside(
   skipped: readonly SkippedFile[],
   directories: DataDirectories,
-  ports: {
-    readonly disk: Disk;
-    readonly clock: Pick<LogClock, 'wallMs'>;
-    readonly log: Log;
-    readonly checkpoints: CheckpointStore | null;
-  },
+  ports: StoragePorts & { readonly checkpoints: CheckpointStore | null },
 ): Promise<void> {
   const { disk, log, checkpoints } = ports;
   // A checkpoint that cannot be opened here may be intact, and may be readable later.

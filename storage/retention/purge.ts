@@ -1,5 +1,4 @@
 import type { Int64 } from 'jute-ts';
-import type { Log } from '../../lib/log.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
 import {
@@ -7,7 +6,7 @@ import {
   newReplacedFolder,
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
-import type { Disk, LogClock } from '../ports.ts';
+import type { StoragePorts } from '../ports.ts';
 import { type FileListing, listFileSizes, type SizedFile } from './file-listing.ts';
 import {
   historyStart,
@@ -17,8 +16,6 @@ import {
 } from './history-retention.ts';
 import { MINIMUM_RULE, type RetentionRule, superfluousFiles } from './retention.ts';
 import { RetentionHoldWatcher } from './retention-hold.ts';
-
-export type PurgerPorts = { readonly disk: Disk; readonly clock: LogClock; readonly log: Log };
 
 /** Number and size of the files that a purge removed. */
 export type Purged = { readonly fileCount: number; readonly byteCount: number };
@@ -38,7 +35,7 @@ export type PurgerOptions = {
  */
 export class Purger {
   readonly #directories: DataDirectories;
-  readonly #ports: PurgerPorts;
+  readonly #ports: StoragePorts;
   readonly #holds: RetentionHoldWatcher;
   #last: Promise<unknown> = Promise.resolve();
   /** The last purge, until it begins. Each reads all files, so equal ones must not pile up. */
@@ -50,7 +47,7 @@ export class Purger {
 
   constructor(
     directories: DataDirectories,
-    ports: PurgerPorts,
+    ports: StoragePorts,
     { isFirstStart = false }: PurgerOptions = {},
   ) {
     this.#isFirst = isFirstStart;
@@ -137,6 +134,7 @@ export class Purger {
     }
     return purged;
   }
+
   async #makeFolder(): Promise<ReplacedFolder> {
     const { disk, log } = this.#ports;
     const folder = await newReplacedFolder(this.#directories, this.#ports, 'unneeded');

@@ -1,5 +1,4 @@
 import { dirname } from 'node:path';
-import type { Log } from '../../lib/log.ts';
 import { compactUtcTime } from '../../lib/utc-time.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { fileSize } from '../disk/read-file.ts';
@@ -12,8 +11,9 @@ import {
   REPLACED_FILE,
   type ReplacedFolder,
 } from '../files/replaced-folder.ts';
-import type { Disk, LogClock } from '../ports.ts';
+import type { Disk, StoragePorts } from '../ports.ts';
 import { bytesOf } from './file-listing.ts';
+import { spacesOf } from './history-retention.ts';
 
 export type ReplacedFoldersOptions = {
   readonly directories: DataDirectories;
@@ -47,7 +47,7 @@ const FIRST_MS = 1_767_225_600_000;
  */
 export class ReplacedFolders {
   readonly #options: ReplacedFoldersOptions;
-  readonly #ports: { readonly disk: Disk; readonly clock: LogClock; readonly log: Log };
+  readonly #ports: StoragePorts;
   #last: Promise<void> = Promise.resolve();
   #timer: { cancel(): void } | null = null;
   #isStopping = false;
@@ -56,10 +56,7 @@ export class ReplacedFolders {
   /** Name of the folder that is being filled, which must not be removed. */
   #filling: string | null = null;
 
-  constructor(
-    options: ReplacedFoldersOptions,
-    ports: { readonly disk: Disk; readonly clock: LogClock; readonly log: Log },
-  ) {
+  constructor(options: ReplacedFoldersOptions, ports: StoragePorts) {
     this.#options = options;
     this.#ports = ports;
   }
@@ -98,10 +95,11 @@ export class ReplacedFolders {
    */
   purge(): Promise<void> {
     return this.#after(async () => {
-      const { retainMs } = this.#options;
-      const { clock } = this.#ports;
+      const { directories, retainMs } = this.#options;
+      const { disk, clock } = this.#ports;
       const folders = await this.#listing();
-      const freeBytes = await this.#freeBytes();
+      const spaces = await spacesOf(directories, disk);
+      const freeBytes = Math.min(...spaces.map((space) => space.freeBytes));
       const rule = { nowMs: clock.wallMs(), retainMs, freeBytes };
       for (const { folder, why } of superfluousFolders(folders, rule)) {
         await this.#remove(folder, why);
@@ -145,13 +143,6 @@ export class ReplacedFolders {
   async #listing(): Promise<readonly SizedFolder[]> {
     const folders = await measureReplacedFolders(this.#options.directories, this.#ports.disk);
     return folders.filter(({ name }) => name !== this.#filling);
-  }
-
-  async #freeBytes(): Promise<number> {
-    const { snapDir, logDir } = this.#options.directories;
-    const spaces = [];
-    for (const dir of new Set([snapDir, logDir])) spaces.push(await this.#ports.disk.space(dir));
-    return Math.min(...spaces.map(({ freeBytes }) => freeBytes));
   }
 
   async #remove(folder: SizedFolder, why: string): Promise<void> {

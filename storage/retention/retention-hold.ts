@@ -1,12 +1,11 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
-import type { Log } from '../../lib/log.ts';
 import { compareInt64, INT64_ZERO, int64FromHex, int64ToHex } from '../../protocol/int64.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { readSmallFile } from '../disk/read-file.ts';
 import { replaceFile } from '../disk/replace-file.ts';
 import { METADATA } from '../metadata/metadata-names.ts';
-import type { Disk, LogClock } from '../ports.ts';
+import type { Disk, StoragePorts } from '../ports.ts';
 
 /**
  * A reader of a data directory, usually a backup in another process, prevents files from being
@@ -92,13 +91,10 @@ type SeenHold = { readonly text: string; readonly sinceMs: number };
 /** Server side: determines which holds are valid, and removes expired ones. */
 export class RetentionHoldWatcher {
   readonly #snapDir: string;
-  readonly #ports: { readonly disk: Disk; readonly clock: LogClock; readonly log: Log };
+  readonly #ports: StoragePorts;
   #seen: Map<string, SeenHold> = new Map();
 
-  constructor(
-    snapDir: string,
-    ports: { readonly disk: Disk; readonly clock: LogClock; readonly log: Log },
-  ) {
+  constructor(snapDir: string, ports: StoragePorts) {
     this.#snapDir = snapDir;
     this.#ports = ports;
   }

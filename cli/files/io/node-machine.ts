@@ -1,7 +1,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
-import { tmpdir, totalmem } from 'node:os';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { ClientKerberos, EnsembleConfig } from '../../../config/config-type.ts';
 import { expectedServers } from '../../../config/expected-servers.ts';
@@ -20,6 +20,7 @@ import { SystemMachine } from '../../../server/io/system-machine.ts';
 import { CheckpointsUnavailableError } from '../../../storage/checkpoints-unavailable-error.ts';
 import { isLocalFileSystem } from '../../../storage/io/block-size.ts';
 import { probePlace } from '../../../storage/io/lmdb-probe.ts';
+import { memoryBytes } from '../../../storage/io/memory-size.ts';
 import type { ClientEndpoint, ElectionNetworks, ToolMachine } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { askServerAt, askSettingsAt, askWordAt } from '../../connect/words/io/ask-endpoint.ts';
@@ -41,9 +42,7 @@ export class NodeMachine extends SystemMachine implements ToolMachine {
   }
 
   get memoryBytes(): number {
-    // Without a limit the value is 0, or larger than any memory.
-    const limit = process.constrainedMemory?.() ?? 0;
-    return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
+    return memoryBytes();
   }
 
   askServer(place: ClientEndpoint): Promise<SrvrAnswer> {

@@ -1,18 +1,17 @@
 import { basename, dirname } from 'node:path';
 import type { Int64 } from 'jute-ts';
-import { hasCode } from '../../../lib/error-code.ts';
 import { folderOf } from '../../../lib/file-path.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
+import { lockDirectory, unlockDirectory } from '../../../storage/disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { withOpenFile } from '../../../storage/disk/read-file.ts';
-import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
+import { zxidOfDataFile } from '../../../storage/files/data-directories.ts';
 import { keepBeginning } from '../../../storage/log/truncate-log.ts';
 import { METADATA } from '../../../storage/metadata/metadata-names.ts';
 import { readCommitRecord } from '../../../storage/metadata/replica-metadata.ts';
 import { validValue } from '../../../storage/metadata/stored.ts';
 import type { Disk } from '../../../storage/ports.ts';
-import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
 import { parseId } from '../../command/arguments.ts';
 import {
   type Arguments,
@@ -25,7 +24,7 @@ import { CommandError, Exit } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
 import { namesIn } from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';
-import { type ScanEnd, scanLog } from './txnlog-scan.ts';
+import { scanLog } from './txnlog-scan.ts';
 
 const TEXT = {
   name: 'txnlog chop',
@@ -72,7 +71,10 @@ export const txnlogChop = defineCommand(TEXT, async (args, context) => {
     return report(cut, { path, target, kept: null }, args, ports);
   }
   const directory = dirname(path);
-  await lock(directory, ports.disk);
+  await lockDirectory(ports.disk, directory, ({ message }) => {
+    const remedy = 'stop it first, or write a new file with --out';
+    return new CommandError(`${directory} is in use by a server (${message}); ${remedy}`);
+  });
   try {
     const kept = beside(path, 'before-chop');
     const chopped = await findCut(path, after, ports);
@@ -80,7 +82,7 @@ export const txnlogChop = defineCommand(TEXT, async (args, context) => {
     await keepBeginning(path, chopped.bytes, ports.disk);
     return await report(chopped, { path, target: path, kept }, args, ports);
   } finally {
-    await new Promise<void>((resolve) => ports.disk.unlockDirectory(directory, () => resolve()));
+    await unlockDirectory(ports.disk, directory).catch(() => {});
   }
 });
 
@@ -96,7 +98,7 @@ type Cut = {
 async function findCut(path: string, after: Int64, ports: DiskPorts): Promise<Cut> {
   const seen = { count: 0, keptCount: 0, hasAfter: false };
   const zxids: { first?: Int64; last?: Int64; cutAt?: number } = {};
-  const end: ScanEnd = await scanLog(path, { afterZxid: INT64_MINUS_ONE }, ports, (entry) => {
+  const end = await scanLog(path, { afterZxid: INT64_MINUS_ONE }, ports, (entry) => {
     seen.count++;
     zxids.first ??= entry.zxid;
     zxids.last = entry.zxid;
@@ -143,17 +145,6 @@ function beside(path: string, prefix: string): string {
   return `${folderOf(path)}${prefix}.${basename(path)}`;
 }
 
-async function lock(directory: string, disk: Disk): Promise<void> {
-  try {
-    await disk.lockDirectory(directory);
-  } catch (error) {
-    if (!hasCode(error, 'EBUSY')) throw error;
-    throw new CommandError(
-      `${directory} is in use by a server (${(error as Error).message}); stop it first, or write a new file with --out`,
-    );
-  }
-}
-
 async function report(
   cut: Cut,
   files: { readonly path: string; readonly target: string; readonly kept: string | null },
@@ -198,7 +189,7 @@ async function filesAfter(path: string, after: Int64, ports: DiskPorts): Promise
       if (name === basename(path)) return false;
       if (name === 'checkpoint') return true;
       if (name === METADATA.snapDir.committed) return isRecordLater;
-      const zxid = zxidOfLogFile(name) ?? parseSnapshotFileName(name)?.zxid ?? null;
+      const zxid = zxidOfDataFile(name);
       return zxid !== null && compareInt64(zxid, after) > 0;
     })
     .sort()

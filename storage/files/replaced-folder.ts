@@ -6,7 +6,7 @@ import { zxidToString } from '../../protocol/zxid.ts';
 import { readSmallFile } from '../disk/read-file.ts';
 import { replaceFile } from '../disk/replace-file.ts';
 import type { Disk, LogClock } from '../ports.ts';
-import type { DataDirectories } from './data-directories.ts';
+import { type DataDirectories, dataDirectories } from './data-directories.ts';
 
 /**
  * A folder of files that a server no longer uses, and that may be the only copy of some data:
@@ -51,18 +51,11 @@ export const REPLACED_FILE = 'replaced.json';
 export type FolderKind = 'replaced' | 'unneeded';
 
 const NAME = /^(replaced|unneeded)-(\d{8}T\d{6}Z)(?:-(\d{1,6}))?$/;
-const VERSION_DIRECTORY = 'version-2';
 
 /** Returns the folder with this name, whether it exists or not. */
 export function replacedFolder({ logDir, snapDir }: DataDirectories, name: string): ReplacedFolder {
-  return {
-    name,
-    path: `${snapDir}/${name}`,
-    directories: {
-      logDir: `${logDir}/${name}/${VERSION_DIRECTORY}`,
-      snapDir: `${snapDir}/${name}/${VERSION_DIRECTORY}`,
-    },
-  };
+  const [dataDir, dataLogDir] = [`${snapDir}/${name}`, `${logDir}/${name}`];
+  return { name, path: dataDir, directories: dataDirectories({ dataDir, dataLogDir }) };
 }
 
 /** Returns the command that creates a new data directory from the content of a folder. */

@@ -33,12 +33,6 @@ const PAGE_BYTES = 4096;
 /** Space that a batch needs after its entries, for the zeros. */
 export const MAX_ZEROS_BYTES: number = ZEROS_AHEAD_BYTES + PAGE_BYTES;
 
-export type TxnLogFilePorts = {
-  readonly disk: Disk;
-  /** Decides whether a step that fails because the disk is full is retried. */
-  readonly hold: DiskFullRetry;
-};
-
 /**
  * One file of the transaction log while it is written. It is created with its first batch, named
  * after its first zxid, and extended in large pieces. There is one operation at a time; each ends
@@ -75,10 +69,11 @@ export class TxnLogFile {
   #batch: TxnLogBatch | null = null;
   #done: Done | null = null;
 
-  constructor(options: TxnLogFileOptions, ports: TxnLogFilePorts) {
+  /** @param hold decides whether a step that fails because the disk is full is retried */
+  constructor(options: TxnLogFileOptions, disk: Disk, hold: DiskFullRetry) {
     this.#options = options;
-    this.#disk = ports.disk;
-    this.#hold = ports.hold;
+    this.#disk = disk;
+    this.#hold = hold;
   }
 
   /** Size of the header and entries in bytes, without preallocated space. */

@@ -322,7 +322,7 @@ export class TxnLog {
   }
 
   #startFile(batch: TxnLogBatch): void {
-    this.#file = new TxnLogFile(this.#options, { disk: this.#disk, hold: this.#hold });
+    this.#file = new TxnLogFile(this.#options, this.#disk, this.#hold);
     this.#fileZxid = batch.firstZxid;
     this.#file.write(batch, this.#onWritten);
     this.#events.onRoll(logFileName(batch.firstZxid));

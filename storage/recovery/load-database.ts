@@ -17,13 +17,12 @@ import { longAt } from '../txn/long-view.ts';
 import {
   checkContinuity,
   checkpointMismatch,
+  checkSameState,
   compareLastTxn,
-  otherHistory,
 } from './checkpoint-continuity.ts';
 import { DatabaseReplayer } from './database-replayer.ts';
 import { checkSeam, type EpochBases, readEpochBases } from './epoch-bases.ts';
 import { outvotedError } from './outvoted.ts';
-import { hasOtherState } from './same-state.ts';
 import {
   IncompleteSnapshotError,
   isDamage,
@@ -286,18 +285,6 @@ function missingAt({ file, last, next }: Seam): RecoveryError {
     remedy:
       'restore the log files before it, or a later snapshot; or, to accept the loss, start with digest.enabled=false',
   });
-}
-
-/** Checks that no snapshot of the checkpoint's zxid contradicts it. */
-async function checkSameState(
-  { zxid, store }: StartCandidate & { readonly kind: 'checkpoint' },
-  database: Database,
-  { snapshots, logs }: DataFiles,
-  ports: LoadPorts,
-): Promise<void> {
-  const same = snapshots.findLast((file) => equalInt64(file.zxid, zxid));
-  if (same === undefined || !(await hasOtherState(same, database, logs, ports))) return;
-  throw otherHistory(store, `${same.path} has the same zxid, but other znodes`);
 }
 
 /** Checks that the loaded database contains everything that was in the skipped states. */

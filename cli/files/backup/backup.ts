@@ -19,6 +19,7 @@ import {
   writeBytes,
 } from '../../../storage/disk/disk-promises.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
+import { delay } from '../../../subtree/tree/pace.ts';
 import { defineCommand } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
@@ -136,7 +137,8 @@ async function repeat(
     }
     retryMs = exit === Exit.FINE ? FIRST_RETRY_MS : 2 * retryMs;
     ports.out.flush();
-    if (stop.aborted || (await isStopped(pauseMs, stop, ports))) return exit;
+    await delay(ports.clock, pauseMs, stop);
+    if (stop.aborted) return exit;
   }
 }
 
@@ -154,21 +156,6 @@ function mayPass(error: unknown, { hasRun }: { readonly hasRun: boolean }): bool
 const FIRST_RETRY_MS = 1000;
 /** Keeps runs that outlast their interval from taking a whole CPU. */
 const MIN_PAUSE_MS = 1000;
-
-/** Waits for `ms`. Resolves with whether a signal arrived meanwhile. */
-function isStopped(ms: number, stop: AbortSignal, { clock }: DiskPorts): Promise<boolean> {
-  return new Promise((resolve) => {
-    const timer = clock.setTimer(ms, () => {
-      stop.removeEventListener('abort', onAbort);
-      resolve(false);
-    });
-    const onAbort = (): void => {
-      timer.cancel();
-      resolve(true);
-    };
-    stop.addEventListener('abort', onAbort, { once: true });
-  });
-}
 
 function runLines({ manifest, copied, removed, notes }: BackupRun): string[] {
   const bytes = copied.reduce((sum, file) => sum + file.bytes, 0);

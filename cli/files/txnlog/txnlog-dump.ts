@@ -23,8 +23,16 @@ import { MOMENT_FORM, type Moment, parseMoment } from '../../command/moment.ts';
 import type { WallClock } from '../../output/output.ts';
 import { hexText } from '../../output/value-text.ts';
 import { pathFrom } from '../path-option.ts';
-import { headerText, opText } from './txn-text.ts';
-import { decodeEntry, headerJson, isTypeName, opJson, pathsOf, typeName } from './txn-view.ts';
+import {
+  decodeEntry,
+  headerJson,
+  headerText,
+  isTypeName,
+  opJson,
+  opText,
+  pathsOf,
+  typeName,
+} from './txn-view.ts';
 import { findLogFiles, LOG_WORD } from './txnlog-files.ts';
 import { type ScanEnd, type ScannedEntry, scanLog } from './txnlog-scan.ts';
 
@@ -97,8 +105,8 @@ export const txnlogDump = defineCommand(TEXT, async (args, context) => {
   };
 
   let afterZxid: Int64 = INT64_MINUS_ONE;
-  for (const [index, { path }] of logs.entries()) {
-    if (isBefore(filter, logs[index + 1]?.zxid) || isAfter(filter, logs[index]?.zxid)) continue;
+  for (const [index, { path, zxid }] of logs.entries()) {
+    if (isBefore(filter, logs[index + 1]?.zxid) || isAfter(filter, zxid)) continue;
     const end = await scanLog(path, { afterZxid }, ports, (entry) => {
       if (compareInt64(entry.zxid, afterZxid) > 0) afterZxid = entry.zxid;
       count++;
@@ -124,11 +132,11 @@ export const txnlogDump = defineCommand(TEXT, async (args, context) => {
  * Whether a file can be skipped because the next one begins at or before the first selected zxid.
  */
 function isBefore({ from }: TxnFilter, next: Int64 | null | undefined): boolean {
-  return from !== null && next !== null && next !== undefined && compareInt64(next, from) <= 0;
+  return from !== null && next != null && compareInt64(next, from) <= 0;
 }
 
-function isAfter({ to }: TxnFilter, zxid: Int64 | null | undefined): boolean {
-  return to !== null && zxid !== null && zxid !== undefined && compareInt64(zxid, to) > 0;
+function isAfter({ to }: TxnFilter, zxid: Int64 | null): boolean {
+  return to !== null && zxid !== null && compareInt64(zxid, to) > 0;
 }
 
 function tornText(path: string, { offset, problem }: ScanEnd, isLast: boolean): string {

@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import { equalInt64, int64ToNumber } from '../../protocol/int64.ts';
+import { equalInt64, int64ToNumber, readLong } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { adler32 } from '../../storage/adler32.ts';
 import { TXN_TIME_OFFSET, TXN_TYPE_OFFSET } from '../../storage/log/txn-log-format.ts';
@@ -8,10 +8,7 @@ import { RESTORE_SESSION } from '../restore/restore-session.ts';
 
 /** Returns the time of an encoded txn, in ms since 1970. */
 export function timeOf(txn: Buffer): number {
-  return int64ToNumber({
-    hi: txn.readInt32BE(TXN_TIME_OFFSET),
-    lo: txn.readInt32BE(TXN_TIME_OFFSET + 4),
-  });
+  return int64ToNumber(readLong(txn, TXN_TIME_OFFSET));
 }
 
 /** Returns the checksum that a log has for a txn. */
@@ -23,8 +20,7 @@ export function checksumOf(txn: Buffer): number {
 export function digestBefore(txn: Buffer): Int64 | null {
   const type = txn.readInt32BE(TXN_TYPE_OFFSET);
   // A restored history begins with the end of a session that has no znodes.
-  const session = { hi: txn.readInt32BE(0), lo: txn.readInt32BE(4) };
-  const endsWait = type === OpCode.closeSession && equalInt64(session, RESTORE_SESSION);
+  const endsWait = type === OpCode.closeSession && equalInt64(readLong(txn, 0), RESTORE_SESSION);
   return type === OpCode.createSession || endsWait ? digestAfter(txn) : null;
 }
 

@@ -12,9 +12,10 @@
  */
 
 import type { Int64 } from 'jute-ts';
+import { readLong } from '../../protocol/int64.ts';
 
 /** "ZKLG". */
-export const TXN_LOG_MAGIC = 0x5a4b4c47;
+const TXN_LOG_MAGIC = 0x5a4b4c47;
 export const TXN_LOG_VERSION = 2;
 export const LOG_HEADER_BYTES = 16;
 /** The header of each new file. It must not be changed. */
@@ -37,7 +38,7 @@ export const TXN_TYPE_OFFSET = 28;
 
 /** Returns the zxid of a transaction as it is encoded in the log. */
 export function zxidOf(txn: Buffer): Int64 {
-  return { hi: txn.readInt32BE(TXN_ZXID_OFFSET), lo: txn.readInt32BE(TXN_ZXID_OFFSET + 4) };
+  return readLong(txn, TXN_ZXID_OFFSET);
 }
 
 /** Distance from the end of the file at which Apache's server extends it. */

@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { readLong } from '../../protocol/int64.ts';
 import { adler32 } from '../adler32.ts';
 import type { ReadableFile } from '../ports.ts';
 import {
@@ -186,8 +187,7 @@ class TailScan {
 }
 
 function zxidAt(window: Buffer, entry: number): Int64 {
-  const at = entry + ENTRY_PREFIX_BYTES + TXN_ZXID_OFFSET;
-  return { hi: window.readInt32BE(at), lo: window.readInt32BE(at + 4) };
+  return readLong(window, entry + ENTRY_PREFIX_BYTES + TXN_ZXID_OFFSET);
 }
 
 /** Returns whether the entry's part of any disk sector contains only zeros. */

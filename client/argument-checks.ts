@@ -36,10 +36,13 @@ export const NOT_NEGATIVE: Check = expecting(
   'a number of 0 or more',
   (value) => typeof value === 'number' && value >= 0,
 );
-export const INT64: Check = expecting(
-  'an Int64, as in { hi: 0, lo: 1 }',
-  (value) => isRecord(value) && Number.isInteger(value['hi']) && Number.isInteger(value['lo']),
-);
+
+export function wholeNumber(min: number, max: number): Check {
+  return expecting(
+    `a whole number from ${min} to ${max}`,
+    (value) => Number.isInteger(value) && (value as number) >= min && (value as number) <= max,
+  );
+}
 
 /**
  * Checks the arguments of a method that has `count` parameters. Other surplus values than functions
@@ -78,6 +81,24 @@ export function arrayOf(check: Check): Check {
   return (value, name) => {
     ARRAY(value, name);
     for (const [index, item] of (value as unknown[]).entries()) check(item, `${name}[${index}]`);
+  };
+}
+
+/** Returns the check of a value, or of an array of such values. */
+export function oneOrMany(check: Check): Check {
+  return (value, name) => (Array.isArray(value) ? arrayOf(check) : check)(value, name);
+}
+
+const SWITCH_OR_OBJECT: Check = expecting(
+  'true, false or an object',
+  (value) => typeof value === 'boolean' || isRecord(value),
+);
+
+/** Returns the check of an option that is true, false, or an object that passes `check`. */
+export function switchOr(check: Check): Check {
+  return (value, name) => {
+    SWITCH_OR_OBJECT(value, name);
+    if (isRecord(value)) check(value, name);
   };
 }
 

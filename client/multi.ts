@@ -103,26 +103,19 @@ export function multi(
   defaultAcl: readonly ACL[] = OPEN_ACL_UNSAFE,
 ): Request<readonly MultiResult[] | MultiError> {
   const isRaising = ops.some(raises);
-  return request('multi', null, {
-    frame: encodeOps(
-      isRaising ? OpCode.raisingMulti : OpCode.multi,
-      ops.map((op) => (isRaising ? toRaisingWire : toWire)(op, chroot, defaultAcl)),
-    ),
-    decode: (r) => decodeResults(r, ops, chroot),
-  });
+  const frame = encodeOps(
+    isRaising ? OpCode.raisingMulti : OpCode.multi,
+    ops.map((op) => (isRaising ? toRaisingWire : toWire)(op, chroot, defaultAcl)),
+  );
+  return request('multi', null, frame, (r) => decodeResults(r, ops, chroot));
 }
 
 export function multiRead(
   ops: readonly MultiReadOp[],
   chroot: Chroot,
 ): Request<readonly MultiReadResult[]> {
-  return request('multiRead', null, {
-    frame: encodeOps(
-      OpCode.multiRead,
-      ops.map((op) => readToWire(op, chroot)),
-    ),
-    decode: (r) => decodeReads(r, ops),
-  });
+  const reads = ops.map((op) => readToWire(op, chroot));
+  return request('multiRead', null, encodeOps(OpCode.multiRead, reads), (r) => decodeReads(r, ops));
 }
 
 type WireOp = {
@@ -130,6 +123,15 @@ type WireOp = {
   readonly bytes: number;
   readonly write: (writer: JuteWriter) => void;
 };
+
+function wireOp<V>(
+  type: number,
+  record: V,
+  size: (value: V) => number,
+  write: (writer: JuteWriter, value: V) => void,
+): WireOp {
+  return { type, bytes: size(record), write: (writer) => write(writer, record) };
+}
 
 const MULTI_HEADER_BYTES = 9;
 const END: proto.MultiHeader = { type: -1, done: true, err: -1 };
@@ -166,21 +168,16 @@ function toWire(op: MultiOp, chroot: Chroot, defaultAcl: readonly ACL[]): WireOp
   switch (op.kind) {
     case 'create':
       return createToWire(op, path, op.acl ?? defaultAcl);
-    case 'delete': {
+    case 'delete':
+    case 'check': {
+      // Both records are a path and a version.
       const record = { path, version: op.version ?? -1 };
-      return {
-        type: OpCode.delete,
-        bytes: proto.sizeDeleteRequest(record),
-        write: (w) => proto.writeDeleteRequest(w, record),
-      };
+      const type = op.kind === 'delete' ? OpCode.delete : OpCode.check;
+      return wireOp(type, record, proto.sizeDeleteRequest, proto.writeDeleteRequest);
     }
     case 'setData': {
       const record = { path, data: bytesOf(op.data), version: op.version ?? -1 };
-      return {
-        type: OpCode.setData,
-        bytes: proto.sizeSetDataRequest(record),
-        write: (w) => proto.writeSetDataRequest(w, record),
-      };
+      return wireOp(OpCode.setData, record, proto.sizeSetDataRequest, proto.writeSetDataRequest);
     }
     case 'raise':
       return {
@@ -188,14 +185,6 @@ function toWire(op: MultiOp, chroot: Chroot, defaultAcl: readonly ACL[]): WireOp
         bytes: 4 + Buffer.byteLength(path),
         write: (w) => w.writeString(path),
       };
-    case 'check': {
-      const record = { path, version: op.version ?? -1 };
-      return {
-        type: OpCode.check,
-        bytes: proto.sizeCheckVersionRequest(record),
-        write: (w) => proto.writeCheckVersionRequest(w, record),
-      };
-    }
   }
 }
 
@@ -209,26 +198,15 @@ function createToWire(
   const record = { path, data: bytesOf(op.data ?? null), acl, flags };
   if (type === OpCode.createTTL) {
     const withTtl = { ...record, ttl: int64FromNumber(op.ttlMs ?? 0) };
-    return {
-      type,
-      bytes: proto.sizeCreateTTLRequest(withTtl),
-      write: (w) => proto.writeCreateTTLRequest(w, withTtl),
-    };
+    return wireOp(type, withTtl, proto.sizeCreateTTLRequest, proto.writeCreateTTLRequest);
   }
-  return {
-    type,
-    bytes: proto.sizeCreateRequest(record),
-    write: (w) => proto.writeCreateRequest(w, record),
-  };
+  return wireOp(type, record, proto.sizeCreateRequest, proto.writeCreateRequest);
 }
 
 function readToWire(op: MultiReadOp, chroot: Chroot): WireOp {
   const record = { path: chroot.toServer(op.path), watch: false };
-  return {
-    type: op.kind === 'getData' ? OpCode.getData : OpCode.getChildren,
-    bytes: proto.sizeGetDataRequest(record),
-    write: (w) => proto.writeGetDataRequest(w, record),
-  };
+  const type = op.kind === 'getData' ? OpCode.getData : OpCode.getChildren;
+  return wireOp(type, record, proto.sizeGetDataRequest, proto.writeGetDataRequest);
 }
 
 /** Either every result has the kind of its operation, or every result is an error. */

@@ -405,11 +405,7 @@ export class OkapiClient {
     checkNoCallback(arguments, 2, 'exists');
     STRING(path, 'exists: path');
     WATCH_OPTIONS(options, 'exists: options');
-    const watch = this.#watch(path, {
-      kind: 'data',
-      kindIfMissing: 'exist',
-      watch: options?.watch,
-    });
+    const watch = this.#watch(path, options?.watch, 'data', 'exist');
     try {
       return await this.#call(operations.exists(this.#path(path), watch), options);
     } catch (error) {
@@ -422,7 +418,7 @@ export class OkapiClient {
     checkNoCallback(arguments, 2, 'getData');
     STRING(path, 'getData: path');
     WATCH_OPTIONS(options, 'getData: options');
-    const watch = this.#watch(path, { kind: 'data', watch: options?.watch });
+    const watch = this.#watch(path, options?.watch, 'data');
     try {
       return await this.#call(operations.getData(this.#path(path), watch), options);
     } catch (error) {
@@ -493,7 +489,7 @@ export class OkapiClient {
     checkNoCallback(arguments, 2, 'getChildren');
     STRING(path, 'getChildren: path');
     WATCH_OPTIONS(options, 'getChildren: options');
-    const watch = this.#watch(path, { kind: 'child', watch: options?.watch });
+    const watch = this.#watch(path, options?.watch, 'child');
     try {
       return await this.#call(operations.getChildren(this.#path(path), watch), options);
     } catch (error) {
@@ -508,7 +504,7 @@ export class OkapiClient {
     checkNoCallback(arguments, 2, 'getChildrenWithStat');
     STRING(path, 'getChildrenWithStat: path');
     WATCH_OPTIONS(options, 'getChildrenWithStat: options');
-    const watch = this.#watch(path, { kind: 'child', watch: options?.watch });
+    const watch = this.#watch(path, options?.watch, 'child');
     try {
       return await this.#call(operations.getChildrenWithStat(this.#path(path), watch), options);
     } catch (error) {
@@ -654,12 +650,8 @@ export class OkapiClient {
     FUNCTION(listener, 'addWatch: listener');
     ADD_WATCH_OPTIONS(options, 'addWatch: options');
     const recursive = options?.recursive === true;
-    const watch = this.#watch(path, {
-      kind: recursive ? 'recursive' : 'persistent',
-      watch: listener,
-    });
+    const watch = this.#watch(path, listener, recursive ? 'recursive' : 'persistent')!;
     const mode = recursive ? AddWatchMode.PERSISTENT_RECURSIVE : AddWatchMode.PERSISTENT;
-    if (watch === null) return;
     try {
       await this.#call(operations.addWatch(this.#path(path), { mode, watch }), options);
     } catch (error) {
@@ -890,9 +882,11 @@ export class OkapiClient {
     checkNoCallback(arguments, 0, 'close');
     REQUEST_OPTIONS(options, 'close: options');
     const closed = new Promise<void>((resolve) => {
-      this.#watchState((state) => {
-        if (isFinal(state)) resolve();
-        return isFinal(state);
+      if (isFinal(this.state)) return resolve();
+      const stop = this.onState((state) => {
+        if (!isFinal(state)) return;
+        stop();
+        resolve();
       });
     });
     this.#isClosing = true;
@@ -944,14 +938,6 @@ export class OkapiClient {
     this.onState((state) => {
       endSearch?.();
       endSearch = state === 'connectedReadOnly' ? searchQuorum(options, this.#ports, move) : null;
-    });
-  }
-
-  /** Calls `isLast` with the present state and with each later one, until it returns true. */
-  #watchState(isLast: (state: SessionState) => boolean): void {
-    if (isLast(this.state)) return;
-    const stop = this.onState((state) => {
-      if (isLast(state)) stop();
     });
   }
 
@@ -1096,30 +1082,20 @@ export class OkapiClient {
    */
   #path(path: string): operations.RequestPath {
     if (!path.startsWith('/')) {
-      throw new ZkError({
-        code: ErrorCode.BADARGUMENTS,
-        path,
-        operation: "a path must begin with '/':",
-      });
+      const operation = "a path must begin with '/':";
+      throw new ZkError({ code: ErrorCode.BADARGUMENTS, path, operation });
     }
     return { client: path, server: this.#chroot.toServer(path) };
   }
 
   #watch(
     path: string,
-    facts: {
-      readonly kind: WatchKind;
-      readonly kindIfMissing?: WatchKind;
-      readonly watch: WatchListener | null | undefined;
-    },
+    listener: WatchListener | null | undefined,
+    kind: WatchKind,
+    kindIfMissing: WatchKind | null = null,
   ): WatchRegistration | null {
-    if (facts.watch === undefined || facts.watch === null) return null;
-    return {
-      path: this.#chroot.toServer(path),
-      listener: facts.watch,
-      kind: facts.kind,
-      kindIfMissing: facts.kindIfMissing ?? null,
-    };
+    if (listener === undefined || listener === null) return null;
+    return { path: this.#chroot.toServer(path), listener, kind, kindIfMissing };
   }
 }
 

@@ -16,6 +16,22 @@ import {
   type WatchRemoval,
 } from './request.ts';
 
+/** The records of requests. Operations whose records have the same form share a codec. */
+const RECORD = {
+  addWatch: { size: proto.sizeAddWatchRequest, write: proto.writeAddWatchRequest },
+  auth: { size: proto.sizeAuthPacket, write: proto.writeAuthPacket },
+  create: { size: proto.sizeCreateRequest, write: proto.writeCreateRequest },
+  createTTL: { size: proto.sizeCreateTTLRequest, write: proto.writeCreateTTLRequest },
+  delete: { size: proto.sizeDeleteRequest, write: proto.writeDeleteRequest },
+  path: { size: proto.sizeGetACLRequest, write: proto.writeGetACLRequest },
+  read: { size: proto.sizeGetDataRequest, write: proto.writeGetDataRequest },
+  reconfig: { size: proto.sizeReconfigRequest, write: proto.writeReconfigRequest },
+  setACL: { size: proto.sizeSetACLRequest, write: proto.writeSetACLRequest },
+  setData: { size: proto.sizeSetDataRequest, write: proto.writeSetDataRequest },
+  strings: { size: proto.sizeGetChildrenResponse, write: proto.writeGetChildrenResponse },
+  watches: { size: proto.sizeCheckWatchesRequest, write: proto.writeCheckWatchesRequest },
+};
+
 /** Path of a request, as the caller gave it and as the server uses it. */
 export type RequestPath = { readonly client: string; readonly server: string };
 
@@ -33,24 +49,20 @@ export type CreateFacts = {
 
 /** The result is the server's path. */
 export function create(path: RequestPath, facts: CreateFacts): Request<string> {
-  return request('create', path, {
-    frame: encodeCreate(path, facts, createOpCode(facts.mode, false)),
-    // The replies to createContainer and createTTL are those of create2, which begins with the same
-    // field.
-    decode: (r) => proto.readCreateResponse(r).path ?? '',
-  });
+  const frame = encodeCreate(path, facts, createOpCode(facts.mode, false));
+  // The replies to createContainer and createTTL are those of create2, which begins with the same
+  // field.
+  return request('create', path, frame, (r) => proto.readCreateResponse(r).path ?? '');
 }
 
 /** Path of a new node, as the server uses it, and its Stat. */
 export type CreatedNode = { readonly path: string; readonly stat: NodeStat };
 
 export function createWithStat(path: RequestPath, facts: CreateFacts): Request<CreatedNode> {
-  return request('create', path, {
-    frame: encodeCreate(path, facts, createOpCode(facts.mode, true)),
-    decode: (r) => {
-      const response = proto.readCreate2Response(r);
-      return { path: response.path ?? '', stat: toNodeStat(response.stat) };
-    },
+  const frame = encodeCreate(path, facts, createOpCode(facts.mode, true));
+  return request('create', path, frame, (r) => {
+    const response = proto.readCreate2Response(r);
+    return { path: response.path ?? '', stat: toNodeStat(response.stat) };
   });
 }
 
@@ -63,74 +75,38 @@ export function createOpCode(mode: CreateMode, withStat: boolean): OpCode {
 
 function encodeCreate(path: RequestPath, facts: CreateFacts, type: OpCode): Buffer {
   const record = { path: path.server, data: facts.data, acl: facts.acl, flags: facts.mode };
-  if (type === OpCode.createTTL) {
-    return encodeFrame(
-      type,
-      { ...record, ttl: int64FromNumber(facts.ttlMs) },
-      { size: proto.sizeCreateTTLRequest, write: proto.writeCreateTTLRequest },
-    );
-  }
-  return encodeFrame(type, record, {
-    size: proto.sizeCreateRequest,
-    write: proto.writeCreateRequest,
-  });
+  if (type !== OpCode.createTTL) return encodeFrame(type, record, RECORD.create);
+  return encodeFrame(type, { ...record, ttl: int64FromNumber(facts.ttlMs) }, RECORD.createTTL);
 }
 
 export function deleteNode(path: RequestPath, version: number): Request<void> {
-  return request('delete', path, {
-    frame: encodeFrame(
-      OpCode.delete,
-      { path: path.server, version },
-      { size: proto.sizeDeleteRequest, write: proto.writeDeleteRequest },
-    ),
-    decode: nothing,
-  });
+  const frame = encodeFrame(OpCode.delete, { path: path.server, version }, RECORD.delete);
+  return request('delete', path, frame, nothing);
 }
 
 export function exists(path: RequestPath, watch: WatchRegistration | null): Request<NodeStat> {
-  return request('exists', path, {
-    frame: encodeRead(OpCode.exists, path, watch),
-    decode: (r) => toNodeStat(proto.readExistsResponse(r).stat),
-    watch,
-  });
+  return request('exists', path, encodeRead(OpCode.exists, path, watch), decodeStat, watch);
 }
 
 export function getData(path: RequestPath, watch: WatchRegistration | null): Request<NodeData> {
-  return request('getData', path, {
-    frame: encodeRead(OpCode.getData, path, watch),
-    decode: decodeNodeData,
-    watch,
-  });
+  return request('getData', path, encodeRead(OpCode.getData, path, watch), decodeNodeData, watch);
 }
 
 export function setData(
   path: RequestPath,
   facts: { readonly data: Uint8Array | null; readonly version: number },
 ): Request<NodeStat> {
-  return request('setData', path, {
-    frame: encodeFrame(
-      OpCode.setData,
-      { path: path.server, ...facts },
-      { size: proto.sizeSetDataRequest, write: proto.writeSetDataRequest },
-    ),
-    decode: (r) => toNodeStat(proto.readSetDataResponse(r).stat),
-  });
+  const frame = encodeFrame(OpCode.setData, { path: path.server, ...facts }, RECORD.setData);
+  return request('setData', path, frame, decodeStat);
 }
 
 /** ACL and Stat of a node. */
 export type NodeAcl = { readonly acl: readonly ACL[]; readonly stat: NodeStat };
 
 export function getACL(path: RequestPath): Request<NodeAcl> {
-  return request('getACL', path, {
-    frame: encodeFrame(
-      OpCode.getACL,
-      { path: path.server },
-      { size: proto.sizeGetACLRequest, write: proto.writeGetACLRequest },
-    ),
-    decode: (r) => {
-      const response = proto.readGetACLResponse(r);
-      return { acl: response.acl ?? [], stat: toNodeStat(response.stat) };
-    },
+  return request('getACL', path, encodePath(OpCode.getACL, path), (r) => {
+    const response = proto.readGetACLResponse(r);
+    return { acl: response.acl ?? [], stat: toNodeStat(response.stat) };
   });
 }
 
@@ -138,14 +114,8 @@ export function setACL(
   path: RequestPath,
   facts: { readonly acl: readonly ACL[]; readonly version: number },
 ): Request<NodeStat> {
-  return request('setACL', path, {
-    frame: encodeFrame(
-      OpCode.setACL,
-      { path: path.server, ...facts },
-      { size: proto.sizeSetACLRequest, write: proto.writeSetACLRequest },
-    ),
-    decode: (r) => toNodeStat(proto.readSetACLResponse(r).stat),
-  });
+  const frame = encodeFrame(OpCode.setACL, { path: path.server, ...facts }, RECORD.setACL);
+  return request('setACL', path, frame, decodeStat);
 }
 
 export function raisingSetACL(
@@ -153,29 +123,20 @@ export function raisingSetACL(
   facts: { readonly acl: readonly ACL[]; readonly version: number; readonly minAversion: number },
 ): Request<NodeStat> {
   const record = { path: path.server, ...facts };
-  return request('setACL', path, {
-    frame: encodeFrame(OpCode.raisingSetACL, record, {
-      size: () => proto.sizeSetACLRequest(record) + 4,
-      write: (writer) => {
-        proto.writeSetACLRequest(writer, record);
-        writer.writeInt(facts.minAversion | 0);
-      },
-    }),
-    decode: (r) => toNodeStat(proto.readSetACLResponse(r).stat),
+  const frame = encodeFrame(OpCode.raisingSetACL, record, {
+    size: () => proto.sizeSetACLRequest(record) + 4,
+    write: (writer) => {
+      proto.writeSetACLRequest(writer, record);
+      writer.writeInt(facts.minAversion | 0);
+    },
   });
+  return request('setACL', path, frame, decodeStat);
 }
 
 /** Takes the server's paths. */
 export function getLifetimes(paths: readonly string[]): Request<(NodeLifetime | null)[]> {
-  return request('getLifetimes', null, {
-    // The request is a list of strings, as the reply to getChildren.
-    frame: encodeFrame(
-      OpCode.getLifetimes,
-      { children: paths },
-      { size: proto.sizeGetChildrenResponse, write: proto.writeGetChildrenResponse },
-    ),
-    decode: readLifetimes,
-  });
+  const frame = encodeFrame(OpCode.getLifetimes, { children: paths }, RECORD.strings);
+  return request('getLifetimes', null, frame, readLifetimes);
 }
 
 /** Divides paths into those of one getLifetimes each. */
@@ -196,11 +157,8 @@ export function getChildren(
   path: RequestPath,
   watch: WatchRegistration | null,
 ): Request<readonly string[]> {
-  return request('getChildren', path, {
-    frame: encodeRead(OpCode.getChildren, path, watch),
-    decode: decodeChildren,
-    watch,
-  });
+  const frame = encodeRead(OpCode.getChildren, path, watch);
+  return request('getChildren', path, frame, decodeChildren, watch);
 }
 
 /** Names of the children of a node, in no order, and its Stat. */
@@ -210,103 +168,56 @@ export function getChildrenWithStat(
   path: RequestPath,
   watch: WatchRegistration | null,
 ): Request<NodeChildren> {
-  return request('getChildren', path, {
-    frame: encodeRead(OpCode.getChildren2, path, watch),
-    decode: (r) => {
-      const response = proto.readGetChildren2Response(r);
-      return { children: strings(response.children), stat: toNodeStat(response.stat) };
-    },
-    watch,
-  });
+  const decode = (r: JuteReader): NodeChildren => {
+    const response = proto.readGetChildren2Response(r);
+    return { children: strings(response.children), stat: toNodeStat(response.stat) };
+  };
+  return request('getChildren', path, encodeRead(OpCode.getChildren2, path, watch), decode, watch);
 }
 
 export function sync(path: RequestPath): Request<void> {
-  return request('sync', path, {
-    frame: encodeFrame(
-      OpCode.sync,
-      { path: path.server },
-      { size: proto.sizeSyncRequest, write: proto.writeSyncRequest },
-    ),
-    decode: nothing,
-  });
+  return request('sync', path, encodePath(OpCode.sync, path), nothing);
 }
 
 /** The results are the server's paths. */
 export function getEphemerals(prefix: RequestPath): Request<readonly string[]> {
-  return request('getEphemerals', prefix, {
-    frame: encodeFrame(
-      OpCode.getEphemerals,
-      { prefixPath: prefix.server },
-      { size: proto.sizeGetEphemeralsRequest, write: proto.writeGetEphemeralsRequest },
-    ),
-    decode: (r) => strings(proto.readGetEphemeralsResponse(r).ephemerals),
-  });
+  return request('getEphemerals', prefix, encodePath(OpCode.getEphemerals, prefix), (r) =>
+    strings(proto.readGetEphemeralsResponse(r).ephemerals),
+  );
 }
 
 export function getAllChildrenNumber(path: RequestPath): Request<number> {
-  return request('getAllChildrenNumber', path, {
-    frame: encodeFrame(
-      OpCode.getAllChildrenNumber,
-      { path: path.server },
-      {
-        size: proto.sizeGetAllChildrenNumberRequest,
-        write: proto.writeGetAllChildrenNumberRequest,
-      },
-    ),
-    decode: (r) => proto.readGetAllChildrenNumberResponse(r).totalNumber,
-  });
+  const decode = (r: JuteReader): number => proto.readGetAllChildrenNumberResponse(r).totalNumber;
+  const frame = encodePath(OpCode.getAllChildrenNumber, path);
+  return request('getAllChildrenNumber', path, frame, decode);
 }
 
 export function whoAmI(): Request<readonly ClientInfo[]> {
-  return request('whoAmI', null, {
-    frame: encodeBareFrame(OpCode.whoAmI),
-    decode: (r) => proto.readWhoAmIResponse(r).clientInfo ?? [],
-  });
+  const frame = encodeBareFrame(OpCode.whoAmI);
+  return request('whoAmI', null, frame, (r) => proto.readWhoAmIResponse(r).clientInfo ?? []);
 }
 
 export function explainAccess(path: RequestPath): Request<AccessReport> {
-  return request('explainAccess', path, {
-    // The request is a path, as that of getACL.
-    frame: encodeFrame(
-      OpCode.explainAccess,
-      { path: path.server },
-      { size: proto.sizeGetACLRequest, write: proto.writeGetACLRequest },
-    ),
-    decode: (r) => JSON.parse(r.readString() ?? '') as AccessReport,
-  });
+  const frame = encodePath(OpCode.explainAccess, path);
+  return request('explainAccess', path, frame, (r) => JSON.parse(r.readString() ?? ''));
 }
 
 export function httpTicket(): Request<string | null> {
-  return request('httpTicket', null, {
-    frame: encodeBareFrame(OpCode.httpTicket),
-    decode: (r) => r.readString(),
-  });
+  return request('httpTicket', null, encodeBareFrame(OpCode.httpTicket), (r) => r.readString());
 }
 
 export function addWatch(
   path: RequestPath,
   facts: { readonly mode: number; readonly watch: WatchRegistration },
 ): Request<void> {
-  return request('addWatch', path, {
-    frame: encodeFrame(
-      OpCode.addWatch,
-      { path: path.server, mode: facts.mode },
-      { size: proto.sizeAddWatchRequest, write: proto.writeAddWatchRequest },
-    ),
-    decode: nothing,
-    watch: facts.watch,
-  });
+  const record = { path: path.server, mode: facts.mode };
+  const frame = encodeFrame(OpCode.addWatch, record, RECORD.addWatch);
+  return request('addWatch', path, frame, nothing, facts.watch);
 }
 
 export function checkWatches(path: RequestPath, type: WatcherType): Request<void> {
-  return request('checkWatches', path, {
-    frame: encodeFrame(
-      OpCode.checkWatches,
-      { path: path.server, type },
-      { size: proto.sizeCheckWatchesRequest, write: proto.writeCheckWatchesRequest },
-    ),
-    decode: nothing,
-  });
+  const frame = encodeFrame(OpCode.checkWatches, { path: path.server, type }, RECORD.watches);
+  return request('checkWatches', path, frame, nothing);
 }
 
 /**
@@ -317,15 +228,13 @@ export function removeWatches(
   path: RequestPath,
   facts: { readonly removal: WatchRemoval; readonly stillUsed: boolean },
 ): Request<void> {
-  return request('removeWatches', path, {
-    frame: encodeFrame(
-      facts.stillUsed ? OpCode.checkWatches : OpCode.removeWatches,
-      { path: path.server, type: facts.removal.type },
-      { size: proto.sizeRemoveWatchesRequest, write: proto.writeRemoveWatchesRequest },
-    ),
-    decode: nothing,
-    removal: facts.removal,
-  });
+  const opCode = facts.stillUsed ? OpCode.checkWatches : OpCode.removeWatches;
+  const frame = encodeFrame(
+    opCode,
+    { path: path.server, type: facts.removal.type },
+    RECORD.watches,
+  );
+  return { ...request('removeWatches', path, frame, nothing), removal: facts.removal };
 }
 
 /** A change of the members: `joining` and `leaving`, or `newMembers`; null for unused fields. */
@@ -344,24 +253,13 @@ export function reconfig(facts: ReconfigFacts): Request<NodeData> {
     newMembers: facts.newMembers,
     curConfigId: facts.fromConfig,
   };
-  return request('reconfig', null, {
-    frame: encodeFrame(OpCode.reconfig, record, {
-      size: proto.sizeReconfigRequest,
-      write: proto.writeReconfigRequest,
-    }),
-    decode: decodeNodeData,
-  });
+  const frame = encodeFrame(OpCode.reconfig, record, RECORD.reconfig);
+  return request('reconfig', null, frame, decodeNodeData);
 }
 
 export function auth(scheme: string, credentials: Uint8Array): Request<void> {
-  return request('addAuth', null, {
-    frame: encodeFrame(
-      OpCode.auth,
-      { type: 0, scheme, auth: credentials },
-      { size: proto.sizeAuthPacket, write: proto.writeAuthPacket },
-    ),
-    decode: nothing,
-  });
+  const frame = encodeFrame(OpCode.auth, { type: 0, scheme, auth: credentials }, RECORD.auth);
+  return request('addAuth', null, frame, nothing);
 }
 
 /**
@@ -376,23 +274,30 @@ export function decodeChildren(r: JuteReader): readonly string[] {
   return strings(proto.readGetChildrenResponse(r).children);
 }
 
+/** Decodes the replies to exists, setData and setACL, which have the same form. */
+function decodeStat(r: JuteReader): NodeStat {
+  return toNodeStat(proto.readExistsResponse(r).stat);
+}
+
 /** Adds the fields that most requests do not use. */
 export function request<T>(
   operation: string,
   path: RequestPath | null,
-  facts: Pick<Request<T>, 'frame' | 'decode'> & Partial<Pick<Request<T>, 'watch' | 'removal'>>,
+  frame: Buffer,
+  decode: (reader: JuteReader) => T,
+  watch: WatchRegistration | null = null,
 ): Request<T> {
-  const { frame, decode, watch = null, removal = null } = facts;
-  return { operation, path: path?.client ?? null, frame, decode, watch, removal };
+  return { operation, path: path?.client ?? null, frame, decode, watch, removal: null };
+}
+
+/** Encodes a request whose record is only a path. */
+function encodePath(type: OpCode, path: RequestPath): Buffer {
+  return encodeFrame(type, { path: path.server }, RECORD.path);
 }
 
 /** Encodes exists, getData, getChildren and getChildren2, whose requests have the same form. */
 function encodeRead(type: OpCode, path: RequestPath, watch: WatchRegistration | null): Buffer {
-  const record = { path: path.server, watch: watch !== null };
-  return encodeFrame(type, record, {
-    size: proto.sizeGetDataRequest,
-    write: proto.writeGetDataRequest,
-  });
+  return encodeFrame(type, { path: path.server, watch: watch !== null }, RECORD.read);
 }
 
 /** Treats a missing vector as an empty one; null names do not occur. */

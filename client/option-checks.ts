@@ -13,10 +13,12 @@ import {
   NOT_NEGATIVE,
   objectOf,
   omissible,
+  oneOrMany,
   optional,
   optionsOf,
   STRING,
   STRING_OR_BYTES,
+  switchOr,
 } from './argument-checks.ts';
 import { ACL_LIST, SIGNAL } from './request-checks.ts';
 import { ZXID_LIKE } from './zxid.ts';
@@ -29,19 +31,16 @@ const GRANTED_TIMEOUT: Check = expecting(
   (value) => typeof value === 'number' && value > 0,
 );
 
-const PEMS: Check = (value, name) =>
-  (Array.isArray(value) ? arrayOf(STRING_OR_BYTES) : STRING_OR_BYTES)(value, name);
-
 const TLS_FIELDS: Check = optionsOf(
   {
-    ca: omissible(PEMS),
+    ca: omissible(oneOrMany(STRING_OR_BYTES)),
     allowPartialTrustChain: optional(BOOLEAN),
     trustsAsJava: optional(BOOLEAN),
     allowSha1: optional(BOOLEAN),
     revocation: omissible(
       optionsOf({ lists: omissible(arrayOf(STRING_OR_BYTES)), fetches: optional(BOOLEAN) }),
     ),
-    cert: omissible(PEMS),
+    cert: omissible(oneOrMany(STRING_OR_BYTES)),
     // Node.js checks a list of keys.
     key: optional((value, name) => {
       if (!Array.isArray(value)) STRING_OR_BYTES(value, name);
@@ -58,16 +57,6 @@ const TLS_FIELDS: Check = optionsOf(
   },
   new Map(['ca', 'cert', 'key'].map((name) => [`${name}File`, name])),
 );
-
-const SWITCH_OR_OBJECT: Check = expecting(
-  'true, false or an object',
-  (value) => typeof value === 'boolean' || isRecord(value),
-);
-
-const TLS: Check = (value, name) => {
-  SWITCH_OR_OBJECT(value, name);
-  if (isRecord(value)) TLS_FIELDS(value, name);
-};
 
 const SASL_USER: Check = objectOf({ username: STRING, password: STRING });
 
@@ -102,11 +91,6 @@ const RETRY_FIELDS: Check = optionsOf(
   new Map(['retries', 'maxTries', 'maxAttempts', 'attempts'].map((name) => [name, 'maxRetries'])),
 );
 
-const RETRY_POLICY: Check = (value, name) => {
-  SWITCH_OR_OBJECT(value, name);
-  if (isRecord(value)) RETRY_FIELDS(value, name);
-};
-
 const RETRY: Check = (value, name) => {
   if (isRecord(value)) throw new TypeError(`${name} is for connecting only; use retryPolicy`);
   BOOLEAN(value, name);
@@ -128,9 +112,6 @@ const CREDENTIALS: Check = (value, name) => {
   const credentials = isDigest ? STRING_OR_BYTES : optional(STRING_OR_BYTES);
   optionsOf({ scheme: STRING, credentials }, new Map([['auth', 'credentials']]))(value, name);
 };
-
-const AUTH: Check = (value, name) =>
-  (Array.isArray(value) ? arrayOf(CREDENTIALS) : CREDENTIALS)(value, name);
 
 const PERMISSIONS: Check = expecting(
   'a combination of the values of Permission',
@@ -158,8 +139,8 @@ const DEFAULT_ACL: Check = (value, name) => {
 export const CONNECT_OPTIONS: Check = optionsOf(
   {
     servers: SERVERS,
-    auth: optional(AUTH),
-    tls: omissible(TLS),
+    auth: optional(oneOrMany(CREDENTIALS)),
+    tls: omissible(switchOr(TLS_FIELDS)),
     sasl: omissible(SASL),
     defaultAcl: omissible(DEFAULT_ACL),
     sessionTimeoutMs: optional(
@@ -187,7 +168,7 @@ export const CONNECT_OPTIONS: Check = optionsOf(
     ),
     connectTimeoutMs: optional(NOT_NEGATIVE),
     retry: optional(RETRY),
-    retryPolicy: optional(RETRY_POLICY),
+    retryPolicy: optional(switchOr(RETRY_FIELDS)),
     reopenSession: optional(BOOLEAN),
     signal: SIGNAL,
   },

@@ -14,6 +14,8 @@ import {
   optional,
   optionsOf,
   STRING,
+  switchOr,
+  wholeNumber,
 } from './argument-checks.ts';
 import { ZXID_LIKE } from './zxid.ts';
 
@@ -61,12 +63,15 @@ function requestOptions(check: Check): Check {
   });
 }
 
-const REQUEST_RECORD: Check = requestOptions(optionsOf(REQUEST_FIELDS));
-
 /** Ignores all but objects, because `Array.prototype.map` passes an index and the array. */
-export const REQUEST_OPTIONS: Check = (value, name) => {
-  if (isRecord(value)) REQUEST_RECORD(value, name);
-};
+function trailingOptions(fields: Readonly<Record<string, Check>>): Check {
+  const check = requestOptions(optionsOf(fields));
+  return (value, name) => {
+    if (isRecord(value)) check(value, name);
+  };
+}
+
+export const REQUEST_OPTIONS: Check = trailingOptions(REQUEST_FIELDS);
 
 const CREATE_FIELDS = {
   mode: optional(expecting('a value of CreateMode', (value) => isCreateMode(value as number))),
@@ -91,24 +96,16 @@ function creation(fields: Readonly<Record<string, Check>>): Check {
   };
 }
 
-const PARENTS_TYPE: Check = expecting(
-  'true, false or an object',
-  (value) => typeof value === 'boolean' || isRecord(value),
-);
 const PARENTS_FIELDS: Check = optionsOf(
   { acl: optional(ACL_LIST), container: optional(BOOLEAN), data: optional(STRING) },
   new Map([['mode', 'container']]),
 );
-const PARENTS: Check = optional((value, name) => {
-  PARENTS_TYPE(value, name);
-  if (isRecord(value)) PARENTS_FIELDS(value, name);
-});
 const NO_PARENTS: Check = optional((value, name) => {
   if (value !== false) throw new TypeError(`${name} is no option of a multi; create them before`);
 });
 
 export const CREATE_OPTIONS: Check = requestOptions(
-  creation({ ...REQUEST_FIELDS, parents: PARENTS }),
+  creation({ ...REQUEST_FIELDS, parents: optional(switchOr(PARENTS_FIELDS)) }),
 );
 export const WATCH_OPTIONS: Check = requestOptions(
   optionsOf({ ...REQUEST_FIELDS, watch: optional(FUNCTION) }),
@@ -156,23 +153,13 @@ function operations(byKind: Readonly<Record<string, Check>>): Check {
   });
 }
 
-function wholeNumber(min: number, max: number): Check {
-  return expecting(
-    `a whole number from ${min} to ${max}`,
-    (value) => Number.isInteger(value) && (value as number) >= min && (value as number) <= max,
-  );
-}
-
 /** A version that has wrapped can be written with or without a sign. */
 const MIN_VERSION: Check = optional(wholeNumber(-(2 ** 31), 2 ** 32 - 1));
-const SET_ACL_RECORD: Check = requestOptions(
-  optionsOf({ ...REQUEST_FIELDS, minAversion: MIN_VERSION }),
-);
 
-/** As REQUEST_OPTIONS. */
-export const SET_ACL_OPTIONS: Check = (value, name) => {
-  if (isRecord(value)) SET_ACL_RECORD(value, name);
-};
+export const SET_ACL_OPTIONS: Check = trailingOptions({
+  ...REQUEST_FIELDS,
+  minAversion: MIN_VERSION,
+});
 
 export const PATHS: Check = arrayOf(STRING);
 

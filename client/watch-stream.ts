@@ -237,17 +237,13 @@ export class WatchStream {
     return new ZkError({ code, path: this.#path, operation: 'watch' });
   }
 
-  #forgetSignal(): void {
-    if (this.#signal !== null) this.#ports.aborts.delete(this.#signal, this.#onAbort);
-  }
-
   /** @param error null for a normal end */
   #end(error: unknown): void {
     if (this.#ended.signal.aborted) return;
     this.#ended.abort();
     this.#error = error;
     this.#stopStates();
-    this.#forgetSignal();
+    if (this.#signal !== null) this.#ports.aborts.delete(this.#signal, this.#onAbort);
     this.#removed = this.#unsubscribe();
     this.#wake();
   }

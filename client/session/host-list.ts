@@ -169,12 +169,7 @@ function shuffled<T>(items: readonly T[], random: () => number): readonly T[] {
   const copy = [...items];
   for (let i = copy.length - 1; i > 0; i -= 1) {
     const j = Math.floor(random() * (i + 1));
-    const a = copy[i];
-    const b = copy[j];
-    if (a !== undefined && b !== undefined) {
-      copy[i] = b;
-      copy[j] = a;
-    }
+    [copy[i], copy[j]] = [copy[j]!, copy[i]!];
   }
   return copy;
 }

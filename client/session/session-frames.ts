@@ -33,17 +33,8 @@ export function encodeConnectRequest(
   return frame;
 }
 
-/** Returns whether an encoded request is a multiRead; its type follows length and xid. */
-export function isMultiRead(frame: Buffer): boolean {
-  return frame.readInt32BE(8) === OpCode.multiRead;
-}
-
-/** Returns whether the reply to an encoded request is a list of names or results. */
-export function hasListReply(frame: Buffer): boolean {
-  return LISTS.includes(frame.readInt32BE(8));
-}
-
-const LISTS: readonly number[] = [
+/** Requests whose reply is a list of names or results. */
+export const LIST_REQUESTS: readonly number[] = [
   OpCode.getChildren,
   OpCode.getChildren2,
   OpCode.getEphemerals,

@@ -4,6 +4,7 @@ import { ErrorCode, errorCodeName } from '../../protocol/error-code.ts';
 import { FrameReader } from '../../protocol/framing.ts';
 import { readReplyHeader, readWatcherEvent } from '../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
+import { OpCode } from '../../protocol/op-code.ts';
 import { Xid } from '../../protocol/watch-event.ts';
 import { type Endpoint, endpointToString, isUnresolved } from '../connect-string.ts';
 import { watchEventTypeFromWire } from '../watch.ts';
@@ -13,7 +14,7 @@ import { HostList } from './host-list.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { ReconnectDeadline } from './reconnect-deadline.ts';
 import { Refusals } from './refusals.ts';
-import { isWrite, retryDelayMs, selectRetries } from './retry-policy.ts';
+import { isWrite, opCodeOf, retryDelayMs, selectRetries } from './retry-policy.ts';
 import type {
   SessionIdentity,
   SessionInput,
@@ -22,7 +23,7 @@ import type {
   SessionRequest,
   SessionState,
 } from './session-events.ts';
-import { encodeConnectRequest, encodePing, hasListReply, isMultiRead } from './session-frames.ts';
+import { encodeConnectRequest, encodePing, LIST_REQUESTS } from './session-frames.ts';
 import { SessionLease } from './session-lease.ts';
 import { attemptLimitMs } from './session-timing.ts';
 import { encodeSetWatches } from './set-watches.ts';
@@ -566,12 +567,12 @@ export class Session<R extends SessionRequest> {
   #onLongFrame(): 'frame' | 'more' | 'invalid' {
     const sent = this.#pending.nextToAnswer;
     let limit = this.#options.maxFrameBytes;
-    if (sent?.kind === 'request' && hasListReply(sent.request.frame)) {
+    if (sent?.kind === 'request' && LIST_REQUESTS.includes(opCodeOf(sent.request))) {
       limit = Math.max(limit, MAX_LIST_REPLY_BYTES);
       const found = this.#frames.next(limit);
       if (found !== 'invalid') return found;
     }
-    if (sent?.kind === 'request' && isMultiRead(sent.request.frame)) {
+    if (sent?.kind === 'request' && opCodeOf(sent.request) === OpCode.multiRead) {
       // After CONNECTIONLOSS the caller would repeat the request, with the same result.
       this.#pending.answered();
       const reason = `the reply has ${this.#frames.peekInt()} bytes, and the limit is ${limit}; read fewer nodes at a time`;

@@ -1,4 +1,4 @@
-import { type Check, expecting, optionsOf } from '../../argument-checks.ts';
+import { type Check, optionsOf, wholeNumber } from '../../argument-checks.ts';
 import {
   ErrorCode,
   int64ToHex,
@@ -29,11 +29,7 @@ export type DoubleBarrierOptions = BarrierOptions & {
 const OPTIONS: Check = optionsOf({ acl: ACL_OPTION, container: FLAG });
 
 /** One transaction admits a round, and has to fit into a request of 1 MiB. */
-const MAX_MEMBER_COUNT = 2000;
-const MEMBER_COUNT: Check = expecting(
-  `a whole number from 1 to ${MAX_MEMBER_COUNT}`,
-  (it) => typeof it === 'number' && Number.isInteger(it) && it >= 1 && it <= MAX_MEMBER_COUNT,
-);
+const MEMBER_COUNT: Check = wholeNumber(1, 2000);
 const MEMBER_NAME = /^member-.+-\d{10}$/;
 /** Up to this number of children, each member lists them when it enters. */
 const FEW_MEMBERS = 16;

@@ -1,4 +1,5 @@
 /** The JSON of curator-x-discovery's `JsonInstanceSerializer`, which Spring Cloud also uses. */
+import { isRecord } from '../../argument-checks.ts';
 import type { CachedTree } from '../cache/cached-tree.ts';
 import { childPath } from '../requests.ts';
 
@@ -46,7 +47,7 @@ export function encodeRecord(instance: ServiceInstance): string {
 /** Returns the instance in a znode's data; null if it is no valid record. Ignores other fields. */
 export function decodeRecord<Payload>(data: Buffer | null): ServiceInstance<Payload> | null {
   const record = parseJson(new TextDecoder().decode(data ?? undefined));
-  if (!isObject(record)) return null;
+  if (!isRecord(record)) return null;
   const { name, id, address = null, port = null, sslPort = null, payload = null } = record;
   const registrationTimeUTC = record['registrationTimeUTC'] ?? 0;
   const serviceType = record['serviceType'] ?? 'DYNAMIC';
@@ -92,11 +93,11 @@ function toUriParts(template: string): UriPart[] {
 /** Returns undefined for a malformed value. */
 function fromUriSpec(spec: unknown): string | null | undefined {
   if (spec === null) return null;
-  const parts: unknown = isObject(spec) ? spec['parts'] : undefined;
+  const parts: unknown = isRecord(spec) ? spec['parts'] : undefined;
   if (!Array.isArray(parts)) return undefined;
   let template = '';
   for (const part of parts) {
-    if (!isObject(part) || typeof part['value'] !== 'string') return undefined;
+    if (!isRecord(part) || typeof part['value'] !== 'string') return undefined;
     template += part['variable'] === true ? `{${part['value']}}` : part['value'];
   }
   return template;
@@ -108,10 +109,6 @@ function parseJson(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /** Curator accepts every integer. */

@@ -170,11 +170,7 @@ function isSame(a: Contender | null, b: Contender | null): boolean {
   return a.fencingToken === b.fencingToken && a.path === b.path && a.data.equals(b.data);
 }
 
-/**
- * The loop of `Election.lead`.
- *
- * Campaigns again and again, and calls `work` for each term.
- */
+/** The loop of `Election.lead`: campaigns again and again, and calls `work` for each term. */
 async function leadTerms(
   line: WaitQueue,
   work: LockedWork<unknown>,

@@ -63,7 +63,7 @@ export class Semaphore {
       path,
       kind: 'permit',
       acquire: (wait) => this.#acquire(wait),
-      tryAcquire: (wait) => this.#tryAcquire(wait),
+      tryAcquire: (wait) => this.#contend({ waits: false }, wait.signal),
     });
   }
 
@@ -95,10 +95,6 @@ export class Semaphore {
   /** Takes a permit if one is free, and otherwise resolves with null. It waits for a connection. */
   async tryAcquire(options: WaitOptions = {}): Promise<Held | null> {
     WAIT_OPTIONS(options, 'tryAcquire: options');
-    return await this.#tryAcquire(options);
-  }
-
-  async #tryAcquire(options: WaitOptions): Promise<Grant | null> {
     return await this.#contend({ waits: false }, options.signal);
   }
 
@@ -106,10 +102,8 @@ export class Semaphore {
   async holders(options: WaitOptions = {}): Promise<readonly Contender[]> {
     WAIT_OPTIONS(options, 'holders: options');
     const path = childPath(this.path, 'leases');
-    return await readContenders(this.#client, path, {
-      limit: this.permits,
-      signal: options.signal,
-    });
+    const { signal } = options;
+    return await readContenders(this.#client, path, { limit: this.permits, signal });
   }
 
   #contend(

@@ -1,4 +1,4 @@
-import { type Check, expecting, omissible, optionsOf } from '../../argument-checks.ts';
+import { expecting, omissible, optionsOf, wholeNumber } from '../../argument-checks.ts';
 import {
   type ACL,
   type Data,
@@ -39,11 +39,6 @@ export type ContenderOptions = {
   readonly container?: boolean | undefined;
 };
 
-const LOCK_DELAY: Check = expecting(
-  `a whole number from 0 to ${MAX_LOCK_DELAY_MS}`,
-  (value) => Number.isInteger(value) && Number(value) >= 0 && Number(value) <= MAX_LOCK_DELAY_MS,
-);
-
 /** The marker in a contender's name by `compatibleWith`; the first is the default. */
 export type Markers = Readonly<Record<string, string>>;
 
@@ -75,7 +70,7 @@ export class WaitQueue implements Lockable {
       data: omissible(DATA),
       acl: ACL_OPTION,
       container: FLAG,
-      lockDelayMs: omissible(LOCK_DELAY),
+      lockDelayMs: omissible(wholeNumber(0, MAX_LOCK_DELAY_MS)),
       compatibleWith: omissible(expecting(`one of ${peers.join(', ')}`, isPeer)),
     };
     optionsOf(fields, SYNONYMS)(options, `${recipe.name}: options`);

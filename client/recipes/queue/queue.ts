@@ -1,4 +1,4 @@
-import { type Check, expecting, omissible, optionsOf } from '../../argument-checks.ts';
+import { type Check, expecting, omissible, optionsOf, wholeNumber } from '../../argument-checks.ts';
 import {
   type ACL,
   CreateMode,
@@ -92,15 +92,7 @@ const OPTIONS: Check = optionsOf({
   acl: ACL_OPTION,
 });
 const PUT_OPTIONS: Check = optionsOf(
-  {
-    priority: omissible(
-      expecting(
-        'a whole number from 0 to 999',
-        (it) => Number.isInteger(it) && Number(it) >= 0 && Number(it) <= 999,
-      ),
-    ),
-    delayMs: DELAY_OPTION,
-  },
+  { priority: omissible(wholeNumber(0, 999)), delayMs: DELAY_OPTION },
   new Map([['delay', 'delayMs']]),
 );
 

@@ -31,10 +31,14 @@ export function canLogIn(): boolean {
 
 /** Logs in. Throws ApiFailure, and then an earlier login remains. */
 export async function logIn(request: ApiLoginRequest | { readonly code: string }): Promise<void> {
-  const login = await post<ApiLogin>('login', request);
+  acceptLogin(await post<ApiLogin>('login', request), 'code' in request ? 'browser' : 'tab');
+}
+
+/** Takes over the reply to a login; `scope` is that of `setTicket`. */
+export function acceptLogin(login: ApiLogin, scope: 'tab' | 'browser'): void {
   batch(() => {
     me.value = login.me;
-    setTicket(login.ticket, 'code' in request ? 'browser' : 'tab');
+    setTicket(login.ticket, scope);
   });
 }
 

@@ -1,8 +1,7 @@
 /** Requests to `/api/v1/`. Addresses are relative to the page, for proxies with a prefix. */
 import { type Signal, signal } from '@preact/signals';
 import type { ApiErrorCode, ApiPageHeaders, ApiProblem } from '../../subtree/api/api-types.ts';
-import type { Params } from './query.ts';
-import { toQuery } from './query.ts';
+import { type Params, toQuery } from './query.ts';
 import { readStored, writeStored } from './stored.ts';
 
 /** 'LOST': no reply came. Whether a change was made is then unknown. */

@@ -10,13 +10,12 @@ export function readStored(store: Store, key: string): string | undefined {
   }
 }
 
-/** Stores a value, or removes it. Returns whether the browser has allowed that. */
-export function writeStored(store: Store, key: string, value: string | undefined): boolean {
+/** Stores a value, or removes it. */
+export function writeStored(store: Store, key: string, value: string | undefined): void {
   try {
     if (value === undefined) window[store].removeItem(key);
     else window[store].setItem(key, value);
-    return true;
   } catch {
-    return false;
+    // The value then lasts until a reload.
   }
 }

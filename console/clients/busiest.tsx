@@ -6,7 +6,7 @@ import { useQuery } from '../api/use-query.ts';
 import { href } from '../frame/router.ts';
 import { formatBytes } from '../text/format.ts';
 import { Problem } from '../ui/notices.tsx';
-import { Name, User } from '../ui/text.tsx';
+import { NameLink, User } from '../ui/text.tsx';
 import { useSteadyOrder } from '../ui/use-steady-order.ts';
 import { ClientLink, Users } from './client-name.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
@@ -25,9 +25,7 @@ const RANKINGS = {
         items={subtrees}
         keyOf={(it) => it.path}
         name={({ path }) => (
-          <a href={href('data', { path })} title="With all znodes below it">
-            <Name text={path} />
-          </a>
+          <NameLink href={href('data', { path })} title="With all znodes below it" text={path} />
         )}
       />
     ),
@@ -68,9 +66,7 @@ const RANKINGS = {
         items={addresses}
         keyOf={(it) => it.address}
         name={({ address }) => (
-          <a href={href('clients', { filter: `${address}:` })}>
-            <Name text={address} />
-          </a>
+          <NameLink href={href('clients', { filter: `${address}:` })} text={address} />
         )}
       />
     ),

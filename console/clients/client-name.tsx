@@ -2,14 +2,16 @@ import type { VNode } from 'preact';
 import type { ApiClient } from '../../server/ops/http/api/ensemble-types.ts';
 import { href } from '../frame/router.ts';
 import { memberLabel } from '../text/member-label.ts';
-import { Name, User } from '../ui/text.tsx';
+import { NameLink, User } from '../ui/text.tsx';
 
 /** A link to a session, by the address of its client if that is known. */
 export function ClientLink({ client }: { readonly client: ApiClient }): VNode {
   return (
-    <a href={href('clients', { session: client.session })} title={`Session ${client.session}`}>
-      <Name text={client.address ?? client.session} />
-    </a>
+    <NameLink
+      href={href('clients', { session: client.session })}
+      title={`Session ${client.session}`}
+      text={client.address ?? client.session}
+    />
   );
 }
 

@@ -3,8 +3,9 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { me } from '../api/caller.ts';
 import { href, param, setParams } from '../frame/router.ts';
 import { Command } from '../ui/command.tsx';
+import { Button, IconButton } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { Name } from '../ui/text.tsx';
+import { Name, NameLink } from '../ui/text.tsx';
 import { Busiest } from './busiest.tsx';
 import { LockQueue } from './lock-queue.tsx';
 import { SessionDetail } from './session-detail.tsx';
@@ -30,11 +31,7 @@ export function ClientsScreen(): VNode {
         <Panel
           key={lock}
           kind="Lock"
-          title={
-            <a href={href('data', { path: lock })}>
-              <Name text={lock} />
-            </a>
-          }
+          title={<NameLink href={href('data', { path: lock })} text={lock} />}
         >
           <LockQueue path={lock} />
           <Command args={['blame', lock]} />
@@ -69,10 +66,10 @@ function LockField(): VNode {
         autocapitalize="off"
         spellcheck={false}
       />
-      <button type="submit" class="button">
+      <Button type="submit">
         <Icon name="lock" />
         Who holds it?
-      </button>
+      </Button>
     </form>
   );
 }
@@ -106,9 +103,7 @@ function Panel({ kind, title, children }: PanelProps): VNode {
         <h2 class="grow">
           <span class="muted">{kind}</span> {title}
         </h2>
-        <button type="button" class="button quiet square" aria-label="Close" onClick={close}>
-          <Icon name="close" />
-        </button>
+        <IconButton icon="close" label="Close" onClick={close} />
       </div>
       {children}
     </section>

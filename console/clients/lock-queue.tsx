@@ -7,7 +7,7 @@ import { toText } from '../text/bytes.ts';
 import { formatCount, formatDuration } from '../text/format.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Loading, PartialList, Problem } from '../ui/notices.tsx';
-import { Name, NodeName } from '../ui/text.tsx';
+import { Name, NameLink, NodeName } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { ClientLink, Users } from './client-name.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
@@ -22,9 +22,7 @@ export function LockQueue({ path }: { readonly path: string }): VNode {
   const query = useQuery(
     (abort) => get<ApiBlame>('blame', { path, recursive: true }, abort),
     [path],
-    {
-      everyMs: 2000,
-    },
+    { everyMs: 2000 },
   );
   if (query.error) return <Problem error={query.error} retry={query.reload} />;
   if (query.data === undefined) return <Loading />;
@@ -70,9 +68,7 @@ export function Owners({ blame }: { readonly blame: ApiBlame }): VNode {
         return (
           <div key={lock ?? ''}>
             {lock !== null && lock.length > path.length && (
-              <a href={href('clients', { lock })}>
-                <Name text={lock} />
-              </a>
+              <NameLink href={href('clients', { lock })} text={lock} />
             )}
             {delays
               .filter((it) => it.lock === lock)

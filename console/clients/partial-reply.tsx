@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import type { ApiHidden, ApiPartial } from '../../server/ops/http/api/ensemble-types.ts';
 import { me, openLogin } from '../api/caller.ts';
 import { memberLabel } from '../text/member-label.ts';
+import { Button } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { marked } from '../ui/text.tsx';
 import { canBeAdmin } from './operator-action.tsx';
@@ -16,9 +17,9 @@ export function Unlock({ hidden }: { readonly hidden: ApiHidden | null }): VNode
       <Icon name="lock" />
       <span>{marked(`To see ${formatList(hidden.what.split(', '))}, ${hidden.remedy}.`)}</span>
       {canBeAdmin() && !me.value?.hasProof && (
-        <button type="button" class="button small" onClick={openLogin}>
+        <Button look="small" onClick={openLogin}>
           Log in
-        </button>
+        </Button>
       )}
     </p>
   );

@@ -7,9 +7,10 @@ import { useQuery } from '../api/use-query.ts';
 import { href } from '../frame/router.ts';
 import { formatCount, formatDuration, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
+import { Button } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Loading, Notice, PartialList, Problem } from '../ui/notices.tsx';
-import { marked, Name } from '../ui/text.tsx';
+import { marked, Name, NameLink } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { memberOf, Users } from './client-name.tsx';
 import { act, canBeAdmin, NeedsAdmin } from './operator-action.tsx';
@@ -53,9 +54,7 @@ export function SessionDetail({ session }: { readonly session: string }): VNode 
       <div class="row">
         {changes}
         {me.value?.console.mode === 'on' && (
-          <button type="button" class="button" onClick={() => setEnding(true)}>
-            End session
-          </button>
+          <Button onClick={() => setEnding(true)}>End session</Button>
         )}
       </div>
       <Absent absent={absent} />
@@ -104,9 +103,7 @@ function WatchedSubtrees({ detail }: { readonly detail: ApiSessionDetail }): VNo
       <ul class="path-list">
         {detail.watchesBelow.map(({ path, count }) => (
           <li key={path}>
-            <a href={href('data', { path })}>
-              <Name text={path} />
-            </a>{' '}
+            <NameLink href={href('data', { path })} text={path} />{' '}
             <span class="muted">about {formatCount(count, 'watch', 'watches')}</span>
           </li>
         ))}
@@ -140,9 +137,7 @@ function PathList({ paths, count }: { paths: readonly string[]; count: number })
       <ul class="path-list">
         {paths.map((path) => (
           <li key={path}>
-            <a href={href('data', { path })}>
-              <Name text={path} />
-            </a>
+            <NameLink href={href('data', { path })} text={path} />
           </li>
         ))}
       </ul>

@@ -14,7 +14,7 @@ import { formatCount, formatNumber } from '../text/format.ts';
 import { memberLabel } from '../text/member-label.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading, PartialList, Problem } from '../ui/notices.tsx';
-import { ClaimLegend, marked, Name } from '../ui/text.tsx';
+import { ClaimLegend, marked, Name, NameLink } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { useRowWindow } from '../ui/use-row-window.ts';
 import { type SteadyRow, useSteadyOrder } from '../ui/use-steady-order.ts';
@@ -213,11 +213,7 @@ function Row({ row, index }: { row: SteadyRow<ApiSession>; index: number }): VNo
 /** Opens a session, and keeps the filter. Its area is the whole row. */
 function RowLink({ session: { session, address } }: { readonly session: ApiSession }): VNode {
   const params = { ...Object.fromEntries(route.value.params), session, lock: null };
-  return (
-    <a href={href('clients', params)}>
-      <Name text={address ?? session} />
-    </a>
-  );
+  return <NameLink href={href('clients', params)} text={address ?? session} />;
 }
 
 function NoSessions({ listing }: { readonly listing: Listing }): VNode {

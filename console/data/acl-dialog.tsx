@@ -5,8 +5,8 @@ import { me } from '../api/caller.ts';
 import { hasCode } from '../api/client.ts';
 import { formatCount } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
+import { Checkbox } from '../ui/controls.tsx';
 import { Notice } from '../ui/notices.tsx';
-import { Name } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { AclFields } from './acl-fields.tsx';
 import { ADMIN, certainPermissions, mergeAcls, READ, toOperand } from './acl-words.ts';
@@ -35,11 +35,8 @@ export function AclDialog({ node: opened, onClose }: AclDialogProps): VNode {
   const isMasked = acl.some((it) => it.isMasked);
   return (
     <Confirm
-      title={
-        <>
-          Change the ACL of <Name text={path} />
-        </>
-      }
+      title="Change the ACL of"
+      path={path}
       isWide
       action="Change ACL"
       isDisabled={isUnchanged || acl.length === 0 || isMasked || (risk !== '' && accepted !== acl)}
@@ -69,17 +66,15 @@ export function AclDialog({ node: opened, onClose }: AclDialogProps): VNode {
       )}
       <AclFields acl={acl} stored={node.acl} onChange={setAcl} />
       {stat.numChildren > 0 && (
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={recursive}
-            onChange={() => {
-              setRecursive(!recursive);
-              setAccepted(undefined);
-            }}
-          />
+        <Checkbox
+          checked={recursive}
+          onChange={() => {
+            setRecursive(!recursive);
+            setAccepted(undefined);
+          }}
+        >
           Also replace the ACLs of all descendants{path === '/' && ', except /zookeeper'}
-        </label>
+        </Checkbox>
       )}
       {recursive && (
         <Notice tone="warn">
@@ -98,14 +93,12 @@ export function AclDialog({ node: opened, onClose }: AclDialogProps): VNode {
           {hasOtherPassword && (
             <p>An entry has your user name, but not the password of this login.</p>
           )}
-          <label class="check">
-            <input
-              type="checkbox"
-              checked={accepted === acl}
-              onChange={() => setAccepted(accepted === acl ? undefined : acl)}
-            />
+          <Checkbox
+            checked={accepted === acl}
+            onChange={() => setAccepted(accepted === acl ? undefined : acl)}
+          >
             Change it anyway
-          </label>
+          </Checkbox>
         </Notice>
       )}
     </Confirm>

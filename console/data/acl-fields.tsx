@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { DIGEST_ID_PATTERN } from '../../lib/text/digest-form.ts';
 import { PERMISSIONS } from '../../lib/text/permission-letters.ts';
 import type { ApiAclEntry } from '../../subtree/api/api-types.ts';
+import { Checkbox } from '../ui/controls.tsx';
 import { READ } from './acl-words.ts';
 import { Action } from './action.tsx';
 
@@ -93,14 +94,13 @@ function EntryFields({ entry, number, isNew, onChange }: EntryProps): VNode {
         onInput={(event) => onChange({ scheme, id: event.currentTarget.value, perms })}
       />
       {PERMISSIONS.map(({ bit, word }) => (
-        <label class="check" key={word}>
-          <input
-            type="checkbox"
-            checked={(perms & bit) !== 0}
-            onChange={() => onChange({ ...entry, perms: perms ^ bit })}
-          />
+        <Checkbox
+          key={word}
+          checked={(perms & bit) !== 0}
+          onChange={() => onChange({ ...entry, perms: perms ^ bit })}
+        >
           {word}
-        </label>
+        </Checkbox>
       ))}
       <Action icon="close" label="Remove entry" isIcon onClick={() => onChange(undefined)} />
     </fieldset>

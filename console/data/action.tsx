@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { Button } from '../ui/controls.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';
 
 type ActionProps = {
@@ -15,11 +16,10 @@ type ActionProps = {
 
 export function Action({ icon, label, isIcon, isQuiet, isPrimary, onClick }: ActionProps): VNode {
   const [isBusy, setBusy] = useState(false);
-  const look = isIcon ? ' quiet square' : isQuiet ? ' quiet' : isPrimary ? ' primary' : '';
+  const look = isIcon ? 'quiet square' : isQuiet ? 'quiet' : isPrimary ? 'primary' : '';
   return (
-    <button
-      type="button"
-      class={`button${look}`}
+    <Button
+      look={look}
       title={isIcon ? label : undefined}
       aria-label={isIcon ? label : undefined}
       aria-busy={isBusy}
@@ -32,6 +32,6 @@ export function Action({ icon, label, isIcon, isQuiet, isPrimary, onClick }: Act
     >
       {icon && <Icon name={icon} />}
       {!isIcon && label}
-    </button>
+    </Button>
   );
 }

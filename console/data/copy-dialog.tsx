@@ -4,7 +4,7 @@ import type { ApiCopied, CopyBody } from '../../subtree/api/tree-types.ts';
 import { post } from '../api/client.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
-import { Name } from '../ui/text.tsx';
+import { Checkbox } from '../ui/controls.tsx';
 import { go } from './data-route.ts';
 import { moveDrafts } from './drafts.ts';
 import { useAccess } from './use-access.tsx';
@@ -34,11 +34,8 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
   const planned = transfer.plan.data;
   return (
     <Confirm
-      title={
-        <>
-          {action} <Name text={from} />
-        </>
-      }
+      title={action}
+      path={from}
       action={action}
       isDisabled={!isComplete || transfer.isBlocked || access.isBlocked}
       command={[
@@ -82,10 +79,9 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
         </p>
       )}
       {!isMove && hasChildren && (
-        <label class="check">
-          <input type="checkbox" checked={recursive} onChange={() => setRecursive(!recursive)} />
+        <Checkbox checked={recursive} onChange={() => setRecursive(!recursive)}>
           Include all descendants
-        </label>
+        </Checkbox>
       )}
       {transfer.notices}
       {/* The line is always there, so that the buttons do not move under the pointer. */}

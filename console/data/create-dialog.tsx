@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { childPath } from '../../lib/text/znode-path.ts';
 import { identities } from '../api/viewer.ts';
 import { Confirm } from '../ui/confirm.tsx';
+import { Checkbox } from '../ui/controls.tsx';
 import { go } from './data-route.ts';
 import { keepNewDraft, takeNewDraft } from './drafts.ts';
 import { sendChanges } from './requests.ts';
@@ -85,14 +86,9 @@ export function CreateDialog({ path: selected, isMissing, onClose }: CreateDialo
         />
       </label>
       {access.fields}
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={isSequential}
-          onChange={() => setSequential(!isSequential)}
-        />
+      <Checkbox checked={isSequential} onChange={() => setSequential(!isSequential)}>
         Append a sequence number
-      </label>
+      </Checkbox>
     </Confirm>
   );
 }

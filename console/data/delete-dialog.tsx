@@ -62,15 +62,8 @@ export function DeleteDialog({ paths, onClose, onDone }: DeleteDialogProps): VNo
   };
   return (
     <Confirm
-      title={
-        tops.length === 1 ? (
-          <>
-            Delete <Name text={tops[0]!} />
-          </>
-        ) : (
-          'Delete the selection'
-        )
-      }
+      title={tops.length === 1 ? 'Delete' : 'Delete the selection'}
+      path={tops.length === 1 ? tops[0] : undefined}
       action={count === 0 ? 'Delete' : `Delete ${formatCount(count, 'znode')}`}
       isDanger
       isDisabled={count === 0 || isPartial}

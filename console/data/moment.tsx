@@ -6,6 +6,7 @@ import type { ApiTreeNode } from '../../subtree/api/tree-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatLocal, momentProblem, toMoment } from '../history/moment-text.ts';
+import { Button } from '../ui/controls.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { HistoryBand } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
@@ -35,9 +36,9 @@ export function MomentBand({ at }: { readonly at: string }): VNode {
       <HistoryBand onLeave={() => go({ at: undefined })}>
         <span class="moment">
           <span>The tree at {ms ? <Time ms={ms} /> : <Name text={at} />}</span>
-          <button type="button" class="button small" onClick={() => setChoosing(true)}>
+          <Button look="small" onClick={() => setChoosing(true)}>
             Change
-          </button>
+          </Button>
         </span>
       </HistoryBand>
       {isChoosing && <MomentDialog ms={ms || undefined} onClose={() => setChoosing(false)} />}
@@ -96,9 +97,9 @@ export function MomentDialog({ ms, onClose }: MomentDialogProps): VNode {
         </div>
         <div class="dialog-foot">
           <Action label="Cancel" onClick={onClose} />
-          <button type="submit" class="button primary">
+          <Button type="submit" look="primary">
             Show the tree at that time
-          </button>
+          </Button>
         </div>
       </form>
     </Dialog>

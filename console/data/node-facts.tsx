@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import type { ApiAclEntry, ApiLifetime, ApiStat } from '../../subtree/api/api-types.ts';
 import { href } from '../frame/router.ts';
 import { formatDuration, formatNumber } from '../text/format.ts';
-import { Name } from '../ui/text.tsx';
+import { Name, NameLink } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { toWords } from './acl-words.ts';
 
@@ -47,9 +47,7 @@ function describeLifetime(lifetime: ApiLifetime): VNode | string {
       return (
         <>
           As long as session{' '}
-          <a href={href('clients', { session: lifetime.session })}>
-            <Name text={lifetime.session} />
-          </a>
+          <NameLink href={href('clients', { session: lifetime.session })} text={lifetime.session} />
         </>
       );
   }

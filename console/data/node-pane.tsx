@@ -10,6 +10,7 @@ import { href } from '../frame/router.ts';
 import { toBytes } from '../text/bytes.ts';
 import { formatBytes } from '../text/format.ts';
 import { Command, CopyButton } from '../ui/command.tsx';
+import { Button } from '../ui/controls.tsx';
 import { Empty, Loading, Notice, Problem } from '../ui/notices.tsx';
 import { Name, NodeName } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
@@ -203,15 +204,14 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
             title="Access"
             action={
               isWritable() && (
-                <button
-                  type="button"
-                  class="button small"
+                <Button
+                  look="small"
                   onClick={() =>
                     setDialog(<AclDialog node={{ ...node, stat }} onClose={onClose} />)
                   }
                 >
                   Change ACL
-                </button>
+                </Button>
               )
             }
           >

@@ -107,11 +107,8 @@ export function SaveDialog(props: SaveDialogProps): VNode {
   );
   return (
     <Confirm
-      title={
-        <>
-          {hasConflict ? 'Conflict in' : 'Save'} <Name text={path} />
-        </>
-      }
+      title={hasConflict ? 'Conflict in' : 'Save'}
+      path={path}
       isWide
       action="Save"
       isDisabled={hasConflict && choice === undefined}

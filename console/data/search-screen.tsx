@@ -7,6 +7,7 @@ import { useQuery } from '../api/use-query.ts';
 import { href, param, setParams } from '../frame/router.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Command } from '../ui/command.tsx';
+import { Button, toOptions } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, PartialList, Problem } from '../ui/notices.tsx';
 import { marked, Name, Size } from '../ui/text.tsx';
@@ -49,16 +50,12 @@ export function SearchScreen(): VNode {
             value={field}
             onChange={(event) => event.currentTarget.form?.requestSubmit()}
           >
-            {Object.entries(FIELDS).map(([value, label]) => (
-              <option key={value} value={value}>
-                {label}
-              </option>
-            ))}
+            {toOptions(FIELDS)}
           </select>
         </label>
-        <button type="submit" class="button primary">
+        <Button type="submit" look="primary">
           Search
-        </button>
+        </Button>
       </form>
       {text === '' ? (
         <Empty icon="search" title="Search names and values" command={['grep', '10.0.0.5', path]}>

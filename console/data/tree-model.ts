@@ -257,9 +257,8 @@ export class TreeModel {
     for (const [path, listing] of this.#deferred) {
       const moved = hoveredIndex(new Map(this.#listings).set(path, listing));
       if (moved !== hoveredIndex(this.#listings)) continue;
-      const old = new Set(
-        [...(this.#listings.get(path)?.children.values() ?? [])].map(nameOfChild),
-      );
+      const known = this.#listings.get(path)?.children.values() ?? [];
+      const old = new Set(Array.from(known, ({ name }) => name));
       for (const { name } of listing.children.values()) {
         if (!old.has(name)) this.#glow(childPath(path, name));
       }
@@ -269,10 +268,6 @@ export class TreeModel {
     this.root = layOut(this.#listings);
     this.#ports.onChange();
   }
-}
-
-function nameOfChild({ name }: Child): string {
-  return name;
 }
 
 function versionOf(stat: ApiWatched['stat']): string {

@@ -5,6 +5,7 @@ import type { ApiAclEntry } from '../../subtree/api/api-types.ts';
 import { generation, hasCode } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { capitalized } from '../text/format.ts';
+import { toOptions } from '../ui/controls.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';
 import { AclFields } from './acl-fields.tsx';
@@ -63,11 +64,7 @@ export function useAccess({ path, defaults }: AccessOptions, inputs: readonly un
       <label class="field">
         Access
         <select value={choice} onChange={(event) => setChoice(event.currentTarget.value)}>
-          {Object.entries(defaults).map(([value, label]) => (
-            <option key={value} value={value}>
-              {label}
-            </option>
-          ))}
+          {toOptions(defaults)}
           {[...Object.keys(PRESETS), CUSTOM].map((label) => (
             <option key={label}>{label}</option>
           ))}

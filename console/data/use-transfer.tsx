@@ -7,6 +7,7 @@ import { me } from '../api/caller.ts';
 import { hasCode } from '../api/client.ts';
 import { type Query, useQuery } from '../api/use-query.ts';
 import { capitalized, formatNumber } from '../text/format.ts';
+import { Checkbox } from '../ui/controls.tsx';
 import { Notice, Problem } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
@@ -96,14 +97,12 @@ export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'
             </p>
           ))}
           {lost.count > MAX_LISTED && <p>and {formatNumber(lost.count - MAX_LISTED)} more</p>}
-          <label class="check">
-            <input
-              type="checkbox"
-              checked={!counters}
-              onChange={() => setAcceptedForm(counters ? form : undefined)}
-            />
+          <Checkbox
+            checked={!counters}
+            onChange={() => setAcceptedForm(counters ? form : undefined)}
+          >
             Continue without the counters
-          </label>
+          </Checkbox>
         </Notice>
       )}
       {shown?.warnings && <Notice tone="warn">{paragraphs(shown.warnings)}</Notice>}

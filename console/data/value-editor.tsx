@@ -6,6 +6,7 @@ import type { ApiNode } from '../../subtree/api/api-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { visible } from '../text/visible.ts';
 import { download } from '../ui/command.tsx';
+import { Button } from '../ui/controls.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { Action } from './action.tsx';
 import { type CodeEditor, openCodeEditor } from './code-editor.ts';
@@ -73,14 +74,9 @@ export function ValueEditor({ draft, present, onSaved }: ValueEditorProps): VNod
           onClick={() => download(nameOf(path), [fromEditable(draft)])}
         />
         <Action label="Discard" onClick={() => replaceDraft(path, undefined)} />
-        <button
-          type="button"
-          class="button primary"
-          disabled={!isUnsaved(draft)}
-          onClick={() => setSaving(true)}
-        >
+        <Button look="primary" disabled={!isUnsaved(draft)} onClick={() => setSaving(true)}>
           Save…
-        </button>
+        </Button>
       </div>
       <div role="status">
         {present !== undefined && present?.stat.mzxid !== base.stat.mzxid && (

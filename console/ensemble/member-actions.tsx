@@ -5,6 +5,7 @@ import { act, canBeAdmin, NeedsAdmin } from '../clients/operator-action.tsx';
 import { formatCount } from '../text/format.ts';
 import { memberLabel } from '../text/member-label.ts';
 import { confirmChange } from '../ui/confirm.tsx';
+import { Button } from '../ui/controls.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { marked } from '../ui/text.tsx';
 
@@ -35,9 +36,9 @@ export function MemberActions(props: MemberProps): VNode | null {
   return (
     <div class="row">
       {buttons.map(([text, onClick]) => (
-        <button key={text} type="button" class="button" onClick={onClick}>
+        <Button key={text} onClick={onClick}>
           {text}
-        </button>
+        </Button>
       ))}
     </div>
   );
@@ -55,6 +56,16 @@ function commandOn(name: string, server: ApiMember, ...options: readonly string[
   return [name, '--server', server.name, ...options, '--token-file', 'TOKEN_FILE'];
 }
 
+/** Opens the confirmation of an action, which needs admin credentials. */
+function confirmAction({ body, ...options }: Parameters<typeof confirmChange>[0]): void {
+  confirmChange({
+    ...options,
+    needsAdmin: true,
+    isDisabled: !canBeAdmin(),
+    body: [body, <NeedsAdmin />],
+  });
+}
+
 function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
   const label = memberLabel(member);
   const isLast = !ensemble.members.some(
@@ -62,12 +73,10 @@ function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
   );
   const { clientCount } = member;
   const clients = clientCount ? formatCount(clientCount, 'client') : 'clients';
-  confirmChange({
+  confirmAction({
     title: marked(`Drain ${label}?`),
     action: isLast ? 'Drain anyway' : 'Drain',
     isDanger: isLast,
-    needsAdmin: true,
-    isDisabled: !canBeAdmin(),
     command: commandOn('drain', member),
     body: (
       <>
@@ -87,7 +96,6 @@ function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
             its connection.
           </p>
         )}
-        <NeedsAdmin />
       </>
     ),
     run: () => act('drain', { server: member.name, force: isLast }).then(onDone),
@@ -96,17 +104,12 @@ function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
 
 function confirmUndrain({ member, onDone }: MemberProps): void {
   const label = memberLabel(member);
-  confirmChange({
+  confirmAction({
     title: marked(`Undrain ${label}?`),
     action: 'Undrain',
-    needsAdmin: true,
-    isDisabled: !canBeAdmin(),
     command: commandOn('drain', member, '--undo'),
     body: (
-      <>
-        <p>{marked(label)} accepts clients again. Clients that have moved stay where they are.</p>
-        <NeedsAdmin />
-      </>
+      <p>{marked(label)} accepts clients again. Clients that have moved stay where they are.</p>
     ),
     run: () => act('undrain', { server: member.name }).then(onDone),
   });
@@ -117,23 +120,18 @@ function confirmHandOver({ member, ensemble, onDone }: MemberProps, leader: ApiM
   const to = member === leader ? null : member.id;
   const hasApache = ensemble.members.some((it) => canLead(it) && !it.isOkapi);
   const next = to === null ? 'another voter' : memberLabel(member);
-  confirmChange({
+  confirmAction({
     title: to === null ? 'Transfer leadership?' : `Make ${next} the leader?`,
     action: to === null ? 'Transfer leadership' : 'Make leader',
-    needsAdmin: true,
-    isDisabled: !canBeAdmin(),
     command: commandOn('handover', leader, ...(to === null ? [] : ['--to', String(to)])),
     body: (
-      <>
-        <p>
-          {marked(memberLabel(leader))} transfers leadership to {next}, and becomes a follower.{' '}
-          {hasApache
-            ? 'An Apache server is a voter, so the new leader is chosen by election, and ' +
-              'clients reconnect.'
-            : 'Clients stay connected, and their requests are briefly delayed.'}
-        </p>
-        <NeedsAdmin />
-      </>
+      <p>
+        {marked(memberLabel(leader))} transfers leadership to {next}, and becomes a follower.{' '}
+        {hasApache
+          ? 'An Apache server is a voter, so the new leader is chosen by election, and ' +
+            'clients reconnect.'
+          : 'Clients stay connected, and their requests are briefly delayed.'}
+      </p>
     ),
     run: () => act('handover', { to: to ?? undefined }).then(onDone),
   });

@@ -10,6 +10,7 @@ import { useQuery } from '../api/use-query.ts';
 import { visible } from '../text/visible.ts';
 import { Command } from '../ui/command.tsx';
 import { Confirmations } from '../ui/confirm.tsx';
+import { Button } from '../ui/controls.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';
 import { Loading, Problem, Status, type Tone } from '../ui/notices.tsx';
 import { marked } from '../ui/text.tsx';
@@ -49,13 +50,9 @@ export function Frame({ children }: { readonly children: ComponentChildren }): V
     <>
       <header>
         <div class="top">
-          <button
-            type="button"
-            class="button skip"
-            onClick={() => document.querySelector('main')?.focus()}
-          >
+          <Button look="skip" onClick={() => document.querySelector('main')?.focus()}>
             Skip to content
-          </button>
+          </Button>
           <Identity />
           <Navigation />
           <PathField />
@@ -216,9 +213,9 @@ function LoginNeeded(): VNode {
       </p>
       <p class="muted">A user and password give access to the znodes whose ACL names that user.</p>
       <p>
-        <button type="button" class="button primary" onClick={openLogin}>
+        <Button look="primary" onClick={openLogin}>
           Log in
-        </button>
+        </Button>
       </p>
     </div>
   );

@@ -1,8 +1,7 @@
 /** Links that log in: of `okapi console` with a code, and of a server's start with a ticket. */
-import { batch } from '@preact/signals';
-import type { ApiLogin, ApiMe } from '../../subtree/api/api-types.ts';
-import { logIn, me } from '../api/caller.ts';
-import { ApiFailure, get, send, setTicket } from '../api/client.ts';
+import type { ApiMe } from '../../subtree/api/api-types.ts';
+import { acceptLogin, logIn } from '../api/caller.ts';
+import { ApiFailure, get, send } from '../api/client.ts';
 import { toast } from '../ui/toast.tsx';
 import { takeSecret } from './router.ts';
 
@@ -21,11 +20,7 @@ export async function redeemLink(): Promise<void> {
 /** The server replaces the ticket, so that the link works once. */
 async function exchange(ticket: string): Promise<void> {
   try {
-    const login: ApiLogin = await (await send('login', { body: {}, ticket })).json();
-    batch(() => {
-      me.value = login.me;
-      setTicket(login.ticket, 'browser');
-    });
+    acceptLogin(await (await send('login', { body: {}, ticket })).json(), 'browser');
   } catch (error) {
     // A second click on the link finds this browser logged in.
     if (!(await get<ApiMe>('me')).isAdministrator) throw error;

@@ -5,6 +5,7 @@ import { canLogIn, isLoginOpen, logOut, me, openLogin } from '../api/caller.ts';
 import { ticket } from '../api/client.ts';
 import { unsavedCount } from '../api/viewer.ts';
 import { formatCount } from '../text/format.ts';
+import { Button } from '../ui/controls.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { LoginFields, logInWith } from '../ui/login-fields.tsx';
@@ -17,18 +18,13 @@ export function LoginButton(): VNode {
   const caller = me.value;
   const isIn = caller?.isLoggedIn === true;
   return (
-    <button
-      type="button"
-      class={isIn ? 'button quiet who' : 'button who'}
-      aria-haspopup="dialog"
-      onClick={openLogin}
-    >
+    <Button look={isIn ? 'quiet who' : 'who'} aria-haspopup="dialog" onClick={openLogin}>
       <Icon name="user" />
       <span class="truncate">
         {isIn && <span class="sr-only">Logged in as </span>}
         {isIn ? <Who caller={caller} /> : 'Log in'}
       </span>
-    </button>
+    </Button>
   );
 }
 
@@ -97,17 +93,13 @@ export function LoginDialog(): VNode {
         {canLogIn() && (
           <div class="dialog-foot">
             {ticket.value !== undefined && (
-              <button
-                type="button"
-                class={isAsking ? 'button danger' : 'button'}
-                onClick={onLogOut}
-              >
+              <Button look={isAsking ? 'danger' : ''} onClick={onLogOut}>
                 {isAsking ? 'Discard and log out' : 'Log out'}
-              </button>
+              </Button>
             )}
-            <button type="submit" class="button primary" aria-busy={isBusy}>
+            <Button type="submit" look="primary" aria-busy={isBusy}>
               Log in
-            </button>
+            </Button>
           </div>
         )}
       </form>

@@ -4,8 +4,7 @@
  */
 
 import { type Signal, signal } from '@preact/signals';
-import type { Params } from '../api/query.ts';
-import { toQuery } from '../api/query.ts';
+import { type Params, toQuery } from '../api/query.ts';
 
 const SCREENS = ['data', 'search', 'history', 'ensemble', 'clients'] as const;
 const PATH_PARAMS = ['path', 'lock'] as const;

@@ -1,13 +1,12 @@
 import { effect, signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { readStored, writeStored } from '../api/stored.ts';
-import { Icon } from '../ui/icon.tsx';
+import { IconButton } from '../ui/controls.tsx';
 
 const KEY = 'okapi-theme';
 const SYSTEM = matchMedia('(prefers-color-scheme: dark)');
 
-/** Whether the page is dark. A canvas reads it, to be drawn again with the new colours. */
-export const isDark = signal(wantsDark());
+const isDark = signal(wantsDark());
 
 export function startTheme(): void {
   SYSTEM.addEventListener('change', () => {
@@ -27,15 +26,12 @@ export function ThemeSwitch(): VNode {
   };
   const label = `Switch to the ${other} theme`;
   return (
-    <button
-      type="button"
-      class="button quiet square"
+    <IconButton
+      icon={isDark.value ? 'sun' : 'moon'}
+      label={label}
       title={label}
-      aria-label={label}
       onClick={onClick}
-    >
-      <Icon name={isDark.value ? 'sun' : 'moon'} />
-    </button>
+    />
   );
 }
 

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { setParams } from '../frame/router.ts';
+import { Checkbox, toOptions } from '../ui/controls.tsx';
 import { isZxid } from './entry.ts';
 import { momentProblem, toMoment, toTyped } from './moment-text.ts';
 import type { Filter } from './use-feed.ts';
@@ -59,35 +60,18 @@ export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
             setParams({ kinds: event.currentTarget.value || undefined, row: undefined })
           }
         >
-          {Object.entries({ ...KINDS, ...(!(kinds in KINDS) && { [kinds]: kinds }) }).map(
-            ([kind, name]) => (
-              <option key={kind} value={kind}>
-                {name}
-              </option>
-            ),
-          )}
+          {toOptions({ ...KINDS, ...(!(kinds in KINDS) && { [kinds]: kinds }) })}
         </select>
       </label>
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={recursive}
-          onChange={() => setParams({ only: recursive, row: undefined })}
-        />
+      <Checkbox checked={recursive} onChange={() => setParams({ only: recursive, row: undefined })}>
         Include descendants
-      </label>
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={ephemerals}
-          onChange={() => setParams({ ephemerals: !ephemerals })}
-        />
+      </Checkbox>
+      <Checkbox checked={ephemerals} onChange={() => setParams({ ephemerals: !ephemerals })}>
         Ephemerals
-      </label>
-      <label class="check">
-        <input type="checkbox" checked={fold} onChange={() => setParams({ unfold: fold })} />
+      </Checkbox>
+      <Checkbox checked={fold} onChange={() => setParams({ unfold: fold })}>
         Collapse repeats
-      </label>
+      </Checkbox>
     </div>
   );
 }

@@ -10,6 +10,7 @@ import { OtherConsoles } from '../frame/frame.tsx';
 import { href, route, setParams } from '../frame/router.ts';
 import { formatNumber } from '../text/format.ts';
 import { CopyButton } from '../ui/command.tsx';
+import { Button, LinkButton } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { PartialList, Problem, Status } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';
@@ -68,7 +69,7 @@ export function HistoryRow({ row, isOpen, isNew, onPutBack }: RowProps): VNode {
             <Icon name="history" />
             <span class="history-label">Show the tree at that time</span>
           </a>
-          <PutBackButton row={row} class="button quiet small put-back" onChoose={onPutBack} />
+          <PutBackButton row={row} look="quiet small put-back" onChoose={onPutBack} />
         </div>
       </div>
       {isOpen && <Detail row={row} onPutBack={onPutBack} />}
@@ -105,9 +106,9 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
         <p class="muted">
           This may be part of a larger change in <Name text={whole.path} />.{' '}
           {canPutBack(row) && (
-            <button type="button" class="history-link" onClick={() => onPutBack(whole)}>
+            <LinkButton onClick={() => onPutBack(whole)}>
               Roll back that subtree to before it
-            </button>
+            </LinkButton>
           )}
         </p>
       )}
@@ -133,21 +134,19 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
             Show current state
           </a>
           {canPutBack(row) && row.counts.delete > 0 && (
-            <button
-              type="button"
-              class="button small"
+            <Button
+              look="small"
               title="Restores what existed before this row and is missing now, regardless of who deleted it"
               onClick={() =>
                 onPutBack({ path: subtreeOf(row), missingSince: addToZxid(firstZxid, -1) })
               }
             >
               Restore what is missing since
-            </button>
+            </Button>
           )}
           {canPutBack(row) && (
-            <button
-              type="button"
-              class="button small"
+            <Button
+              look="small"
               title="Reverts this row and all later changes in the subtree"
               onClick={() =>
                 onPutBack({
@@ -157,7 +156,7 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
               }
             >
               Roll back the subtree to before this
-            </button>
+            </Button>
           )}
         </div>
       </div>

@@ -10,6 +10,7 @@ import { OtherConsoles } from '../frame/frame.tsx';
 import { param, setParams } from '../frame/router.ts';
 import { formatCount, formatDuration } from '../text/format.ts';
 import { Command } from '../ui/command.tsx';
+import { Button, LinkButton } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading, PartialList, Problem, Status } from '../ui/notices.tsx';
 import { ClaimLegend, Name } from '../ui/text.tsx';
@@ -132,13 +133,7 @@ function History({ filter }: { readonly filter: Filter }): VNode {
                 <>
                   {' '}
                   Not shown: {formatCount(shown.folded, 'row')} of ephemeral znodes.{' '}
-                  <button
-                    type="button"
-                    class="history-link"
-                    onClick={() => setParams({ ephemerals: true })}
-                  >
-                    Show them
-                  </button>
+                  <LinkButton onClick={() => setParams({ ephemerals: true })}>Show them</LinkButton>
                 </>
               )}
             </p>
@@ -198,9 +193,8 @@ function Rows({ filter, feed, state, list, onPutBack }: RowsProps): VNode {
     <div ref={top} onPointerLeave={showIfIdle}>
       <div class="history-new" role="status">
         {newCount > 0 && (
-          <button
-            type="button"
-            class="button primary small"
+          <Button
+            look="primary small"
             onClick={() => {
               feed.showNew();
               top.current!.closest('main')!.scrollTo(0, 0);
@@ -209,7 +203,7 @@ function Rows({ filter, feed, state, list, onPutBack }: RowsProps): VNode {
             {newCount === held?.rows.length && held.next !== null
               ? 'Many new rows'
               : formatCount(newCount, 'new row')}
-          </button>
+          </Button>
         )}
       </div>
       {isLinked && <LinkedRow filter={filter} zxid={opened} onPutBack={onPutBack} />}
@@ -266,12 +260,10 @@ function Separator({ entry, newer }: { entry: Entry; newer: Entry | undefined })
   );
 }
 
+type LinkedRowProps = Pick<RowsProps, 'filter' | 'onPutBack'> & { readonly zxid: string };
+
 /** The row that the address names, if it is not among those that were read. */
-function LinkedRow(props: { filter: Filter; zxid: string; onPutBack: OnPutBack }): VNode {
-  const {
-    filter: { path, recursive },
-    zxid,
-  } = props;
+function LinkedRow({ filter: { path, recursive }, zxid, onPutBack }: LinkedRowProps): VNode {
   const { data, error } = useQuery(
     (abort) =>
       get<ApiRows>('rows', { path, recursive, before: addToZxid(zxid, 1), limit: 1 }, abort),
@@ -282,7 +274,7 @@ function LinkedRow(props: { filter: Filter; zxid: string; onPutBack: OnPutBack }
     <ul class="history-rows" aria-label="Linked row">
       <li class="history-day">Linked row</li>
       {row?.kind === 'row' ? (
-        <HistoryRow row={row} isOpen onPutBack={props.onPutBack} />
+        <HistoryRow row={row} isOpen onPutBack={onPutBack} />
       ) : (
         <li class="history-gap muted">
           {(data ?? (error && !hasCode(error, 'UNAVAILABLE')))
@@ -337,15 +329,11 @@ function NoRows({ filter, list }: { readonly filter: Filter; readonly list: ApiR
       {host && (
         <p>
           A client gets a new port with each connection.{' '}
-          <button type="button" class="history-link" onClick={() => setParams({ author: host })}>
-            Show all ports
-          </button>
+          <LinkButton onClick={() => setParams({ author: host })}>Show all ports</LinkButton>
         </p>
       )}
       {isNarrowed ? (
-        <button type="button" class="button" onClick={widen}>
-          Clear filters
-        </button>
+        <Button onClick={widen}>Clear filters</Button>
       ) : (
         'Check the path. A new change appears here within seconds.'
       )}
@@ -353,11 +341,8 @@ function NoRows({ filter, list }: { readonly filter: Filter; readonly list: ApiR
   );
 }
 
-function Reach({
-  reach: { from, changesFrom, gaps, limitedBy, aclsApply },
-}: {
-  readonly reach: ApiReach;
-}): VNode {
+function Reach({ reach }: { readonly reach: ApiReach }): VNode {
+  const { from, changesFrom, gaps, limitedBy, aclsApply } = reach;
   const startMs = (changesFrom ?? from)?.wallMs ?? null;
   if (startMs === null) return <>The logs have no transactions.</>;
   const statesMs = from?.wallMs ?? startMs;

@@ -118,7 +118,7 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
               {index === 0 && at === undefined && (
                 <PutBackButton
                   row={row}
-                  class={isMain ? 'button primary' : 'button quiet small'}
+                  look={isMain ? 'primary' : 'quiet small'}
                   onChoose={setTarget}
                 />
               )}

@@ -8,18 +8,25 @@ import type {
   UndoTarget,
 } from '../../subtree/api/undo-types.ts';
 import { formatCount } from '../text/format.ts';
+import { Button, Checkbox, LinkButton } from '../ui/controls.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { addToZxid } from './entry.ts';
 import { Who } from './row-words.tsx';
 
-type Props = { readonly plan: ApiUndoPlan; readonly onChoose: (target: UndoTarget) => void };
+export type PlanProps = {
+  readonly plan: ApiUndoPlan;
+  readonly onChoose: (target: UndoTarget) => void;
+};
 
 const NAMED_SESSIONS = 10;
 
 /** The sessions whose deletes are reverted. The caller can leave out each of them. */
-export function Deleters({ plan: { target, deleters, missing }, onChoose }: Props): VNode | null {
+export function Deleters({
+  plan: { target, deleters, missing },
+  onChoose,
+}: PlanProps): VNode | null {
   if (!('missingSince' in target) || deleters === undefined) return null;
   const { except = [] } = target;
   const excepted = missing && 'lost' in missing ? missing.excepted : undefined;
@@ -29,17 +36,14 @@ export function Deleters({ plan: { target, deleters, missing }, onChoose }: Prop
     const others = except.filter((it) => it !== session);
     const isRestored = others.length === except.length;
     return (
-      <label class="check" key={session}>
-        <input
-          type="checkbox"
-          checked={isRestored}
-          disabled={share.session === null}
-          onChange={() =>
-            onChoose({ ...target, except: isRestored ? [...others, session] : others })
-          }
-        />
+      <Checkbox
+        key={session}
+        checked={isRestored}
+        disabled={share.session === null}
+        onChange={() => onChoose({ ...target, except: isRestored ? [...others, session] : others })}
+      >
         <Deleted share={share} />
-      </label>
+      </Checkbox>
     );
   };
   return (
@@ -53,7 +57,7 @@ export function Deleters({ plan: { target, deleters, missing }, onChoose }: Prop
   );
 }
 
-export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | null {
+export function StillMissing({ plan: { missing }, onChoose }: PlanProps): VNode | null {
   if (missing === undefined) return null;
   const doubts = missing.unchecked.map((why) => (
     <Notice tone="warn">More may be missing: {marked(why)}.</Notice>
@@ -67,13 +71,9 @@ export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | nu
       <p>
         <Deleted share={share} />{' '}
         {session !== null && session !== '0x0' && (
-          <button
-            type="button"
-            class="history-link"
-            onClick={() => onChoose({ ...deletes, deletedBy: session })}
-          >
+          <LinkButton onClick={() => onChoose({ ...deletes, deletedBy: session })}>
             Preview restoring these
-          </button>
+          </LinkButton>
         )}
       </p>
     );
@@ -83,13 +83,7 @@ export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | nu
       {lost.count > 0 && (
         <Notice
           tone="warn"
-          action={
-            whole && (
-              <button type="button" class="button" onClick={() => onChoose(whole)}>
-                Preview full restore
-              </button>
-            )
-          }
+          action={whole && <Button onClick={() => onChoose(whole)}>Preview full restore</Button>}
         >
           <p>
             <strong>

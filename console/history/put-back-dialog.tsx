@@ -18,13 +18,14 @@ import { useQuery } from '../api/use-query.ts';
 import { navigate } from '../frame/router.ts';
 import { capitalized, formatBytes, formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
+import { Button, Checkbox } from '../ui/controls.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Loading, Notice, PartialList, Problem } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { toast } from '../ui/toast.tsx';
 import { AclDifference, DataDifference, isOpen } from './differences.tsx';
-import { Deleters, StillMissing } from './missing-znodes.tsx';
+import { Deleters, type PlanProps, StillMissing } from './missing-znodes.tsx';
 import { OpIcon } from './row-words.tsx';
 
 export type PutBackProps = {
@@ -49,20 +50,16 @@ export function canPutBack(row: ApiAuthoredRow): boolean {
 /** The button for a row. A row that has only created znodes has nothing to put back. */
 export function PutBackButton(props: {
   readonly row: ApiAuthoredRow;
-  readonly class: string;
+  readonly look: string;
   readonly onChoose: (target: UndoTarget) => void;
 }): VNode | null {
   const { counts, scope, lastZxid } = props.row;
   if (!canPutBack(props.row)) return null;
   return (
-    <button
-      type="button"
-      class={props.class}
-      onClick={() => props.onChoose({ ...scope, row: lastZxid })}
-    >
+    <Button look={props.look} onClick={() => props.onChoose({ ...scope, row: lastZxid })}>
       <Icon name="undo" />
       {counts.set + counts.acl + counts.delete === 0 ? 'Revert' : 'Restore'}
-    </button>
+    </Button>
   );
 }
 
@@ -108,11 +105,8 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
   const verb = isRemoval && plan.counts.create + plan.counts.change === 0 ? 'Revert' : 'Restore';
   return (
     <Confirm
-      title={
-        <>
-          {verb} <Name text={plan?.path ?? target.path} />
-        </>
-      }
+      title={verb}
+      path={plan?.path ?? target.path}
       isWide
       action={partial && plan.steps > 0 ? `${verb} the rest` : verb}
       isDanger={isRemoval}
@@ -146,14 +140,9 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
             <strong>The counters of these znodes would decrease</strong>
           </p>
           <Findings findings={plan.behind} />
-          <label class="check">
-            <input
-              type="checkbox"
-              checked={withoutCounters}
-              onChange={() => setWithoutCounters(!withoutCounters)}
-            />
+          <Checkbox checked={withoutCounters} onChange={() => setWithoutCounters(!withoutCounters)}>
             Continue, even though sequence numbers and versions will be reused
-          </label>
+          </Checkbox>
         </Notice>
       )}
       {plan && progress !== undefined && (
@@ -168,13 +157,7 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
   );
 }
 
-function Plan({
-  plan,
-  onChoose,
-}: {
-  readonly plan: ApiUndoPlan;
-  readonly onChoose: (target: UndoTarget) => void;
-}): VNode {
+function Plan({ plan, onChoose }: PlanProps): VNode {
   const { live, missing } = plan;
   const whole = missing !== undefined && 'whole' in missing ? undefined : plan.whole;
   const isPart = missing !== undefined && 'lost' in missing && missing.lost.count > 0;
@@ -185,9 +168,7 @@ function Plan({
   const when = at.wallMs === null ? <Name text={at.zxid} /> : <Time ms={at.wallMs} />;
   const canLogIn = conflicts.some(({ reason }) => OF_RIGHTS.includes(reason));
   const logIn = canLogIn && me.value!.console.logins.length > 0 && (
-    <button type="button" class="button" onClick={openLogin}>
-      Log in with more permissions
-    </button>
+    <Button onClick={openLogin}>Log in with more permissions</Button>
   );
   return (
     <>
@@ -218,11 +199,7 @@ function Plan({
       {whole && (
         <Notice
           tone="warn"
-          action={
-            <button type="button" class="button" onClick={() => onChoose(whole)}>
-              Preview full restore
-            </button>
-          }
+          action={<Button onClick={() => onChoose(whole)}>Preview full restore</Button>}
         >
           This row may be only part of what its client did in <Name text={whole.path} />.
           {!whole.deletedBy && ' A full restore also reverts all later changes there.'}
@@ -235,25 +212,21 @@ function Plan({
           </p>
           <Findings findings={live} />
           {'missingSince' in target && live.some(({ reason }) => reason.endsWith('filled')) && (
-            <label class="check">
-              <input
-                type="checkbox"
-                checked={target.fill === true || overwrites}
-                disabled={overwrites}
-                onChange={() => onChoose({ ...target, fill: target.fill !== true })}
-              />
+            <Checkbox
+              checked={target.fill === true || overwrites}
+              disabled={overwrites}
+              onChange={() => onChoose({ ...target, fill: target.fill !== true })}
+            >
               Restore the old state of the empty ones
-            </label>
+            </Checkbox>
           )}
           {(hasKept || overwrites) && (
-            <label class="check">
-              <input
-                type="checkbox"
-                checked={overwrites}
-                onChange={() => onChoose({ ...target, overwrite: !overwrites })}
-              />
+            <Checkbox
+              checked={overwrites}
+              onChange={() => onChoose({ ...target, overwrite: !overwrites })}
+            >
               Replace the newer values with the old ones
-            </label>
+            </Checkbox>
           )}
         </Notice>
       )}

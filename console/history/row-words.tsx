@@ -7,6 +7,7 @@ import type { ApiAuthoredRow, ApiRows } from '../../subtree/api/undo-types.ts';
 import { me, openLogin } from '../api/caller.ts';
 import { href } from '../frame/router.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
+import { LinkButton } from '../ui/controls.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';
 import { marked, Name, User } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
@@ -91,12 +92,10 @@ export function What({ row }: RowProps): VNode {
   );
 }
 
+type WhoProps = { readonly row: Pick<ApiAuthoredRow, 'session' | 'author'> };
+
 /** The users and the address of the client; otherwise its session. */
-export function Who({
-  row: { session, author },
-}: {
-  readonly row: Pick<ApiAuthoredRow, 'session' | 'author'>;
-}): VNode {
+export function Who({ row: { session, author } }: WhoProps): VNode {
   if (session === '0x0') return <span class="history-who muted">the server</span>;
   const isSuper = author?.users.some(({ scheme }) => scheme === 'super') === true;
   const hasToken = author?.users.some(({ scheme }) => scheme === 'token') === true;
@@ -140,11 +139,7 @@ export function AuthorsNote({ list }: { readonly list: ApiRows }): VNode | null 
           : marked(
               `To see who it was: ${takesToken ? byToken : (me.value!.remedy ?? authorsRemedy)}.`,
             )}{' '}
-        {canLogIn && (
-          <button type="button" class="history-link" onClick={openLogin}>
-            Log in to see authors
-          </button>
-        )}
+        {canLogIn && <LinkButton onClick={openLogin}>Log in to see authors</LinkButton>}
       </span>
     </p>
   );

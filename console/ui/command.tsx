@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { me } from '../api/caller.ts';
 import { toCommand } from '../text/shell.ts';
+import { Button } from './controls.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { toast } from './toast.tsx';
 
@@ -37,34 +38,26 @@ export function Command({ args }: { readonly args: CommandArgs }): VNode {
   );
 }
 
-type CopyProps = {
-  readonly text: string;
-  readonly label: string;
-  readonly icon?: IconName;
-  /** Shows the label beside the icon. */
-  readonly hasText?: boolean;
-};
+type CopyProps = { readonly text: string; readonly label: string; readonly icon?: IconName };
 
-export function CopyButton({ text, label, icon = 'copy', hasText = false }: CopyProps): VNode {
+export function CopyButton({ text, label, icon = 'copy' }: CopyProps): VNode {
   const [isCopied, setCopied] = useState(false);
   useEffect(() => {
     const timer = isCopied ? setTimeout(() => setCopied(false), 1500) : undefined;
     return () => clearTimeout(timer);
   }, [isCopied]);
   return (
-    <button
-      type="button"
-      class={hasText ? 'button' : 'button quiet square'}
+    <Button
+      look="quiet square"
       title={label}
       aria-label={label}
       onClick={async () => setCopied(await copyText(text))}
     >
       <Icon name={isCopied ? 'check' : icon} />
-      {hasText && label}
       <span class="sr-only" aria-live="polite">
         {isCopied && 'Copied'}
       </span>
-    </button>
+    </Button>
   );
 }
 

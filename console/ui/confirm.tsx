@@ -6,6 +6,7 @@ import { ApiFailure, isRefusal } from '../api/client.ts';
 import { holdView } from '../api/viewer.ts';
 import { visible } from '../text/visible.ts';
 import { Command, type CommandArgs } from './command.tsx';
+import { Button } from './controls.tsx';
 import { Dialog, type DialogProps } from './dialog.tsx';
 import { LoginFields, logInWith } from './login-fields.tsx';
 import { Notice, Problem, Status } from './notices.tsx';
@@ -132,17 +133,15 @@ export function Confirm(props: ConfirmProps): VNode {
               <Status tone="warn">Discard what you have typed?</Status>
             </p>
           )}
-          <button type="button" class="button" onClick={onCancel}>
-            {isAsking ? 'Discard' : 'Cancel'}
-          </button>
-          <button
+          <Button onClick={onCancel}>{isAsking ? 'Discard' : 'Cancel'}</Button>
+          <Button
             type="submit"
-            class={isDanger ? 'button danger' : 'button primary'}
+            look={isDanger ? 'danger' : 'primary'}
             disabled={isDisabled}
             aria-busy={isBusy}
           >
             {action}
-          </button>
+          </Button>
         </div>
       </form>
     </Dialog>

@@ -1,9 +1,12 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
-import { Icon } from './icon.tsx';
+import { IconButton } from './controls.tsx';
+import { Name } from './text.tsx';
 
 export type DialogProps = {
   readonly title: ComponentChildren;
+  /** The znode that the dialog is about; it follows the title. */
+  readonly path?: string | undefined;
   /** For differences and long lists. */
   readonly isWide?: boolean;
   readonly onClose: () => void;
@@ -11,7 +14,7 @@ export type DialogProps = {
 };
 
 /** A modal dialog, open while it is drawn. Its children are `.dialog-body` and `.dialog-foot`. */
-export function Dialog({ title, isWide, onClose, children }: DialogProps): VNode {
+export function Dialog({ title, path, isWide, onClose, children }: DialogProps): VNode {
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
   useLayoutEffect(() => {
@@ -49,10 +52,11 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps): VNode
       onClickCapture={ignoreRepeat}
     >
       <div class="dialog-head">
-        <h2 id={id}>{title}</h2>
-        <button type="button" class="button quiet square" aria-label="Close" onClick={onClose}>
-          <Icon name="close" />
-        </button>
+        <h2 id={id}>
+          {title}
+          {path !== undefined && [' ', <Name text={path} />]}
+        </h2>
+        <IconButton icon="close" label="Close" onClick={onClose} />
       </div>
       {children}
     </dialog>

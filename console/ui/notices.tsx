@@ -5,6 +5,7 @@ import { canLogIn, me, openLogin } from '../api/caller.ts';
 import { ApiFailure, hasCode, isRefusal } from '../api/client.ts';
 import { capitalized } from '../text/format.ts';
 import { Command, type CommandArgs } from './command.tsx';
+import { Button } from './controls.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { marked } from './text.tsx';
 import { Time } from './time.tsx';
@@ -57,9 +58,7 @@ export function Problem({ error, retry, hasLogin = true, onMoment }: ProblemProp
   const hasPassword = me.value?.users.some((it) => it.startsWith('digest:'));
   const onClick = offersLogin ? openLogin : retry;
   const action = onClick && (
-    <button type="button" class="button" onClick={onClick}>
-      {offersLogin ? 'Log in' : 'Try again'}
-    </button>
+    <Button onClick={onClick}>{offersLogin ? 'Log in' : 'Try again'}</Button>
   );
   return (
     <Notice tone="bad" action={action}>
@@ -87,9 +86,9 @@ function TimeChoices({
       <p>A server’s clock was wrong, so this time matches {count} states. Choose one:</p>
       {choices.map(({ zxid, wallMs, next }) => (
         <p key={zxid}>
-          <button type="button" class="button small" onClick={() => onChoose(zxid)}>
+          <Button look="small" onClick={() => onChoose(zxid)}>
             {zxid}
-          </button>{' '}
+          </Button>{' '}
           from {wallMs === null ? 'the start of the logs' : <Time ms={wallMs} />} until{' '}
           {next?.wallMs == null ? 'now' : <Time ms={next.wallMs} />}
         </p>
@@ -129,9 +128,9 @@ export function PartialList({ onMore, children }: PartialProps): VNode {
       <Icon name="more" />
       <span>{children}</span>
       {onMore && (
-        <button type="button" class="button small" onClick={onMore}>
+        <Button look="small" onClick={onMore}>
           Show more
-        </button>
+        </Button>
       )}
     </div>
   );
@@ -154,9 +153,9 @@ export function HistoryBand({ onLeave, children }: Children & { onLeave: () => v
         <Icon name="history" />
         <span>{children}</span>
       </div>
-      <button type="button" class="button primary" onClick={onLeave}>
+      <Button look="primary" onClick={onLeave}>
         Back to now
-      </button>
+      </Button>
     </section>
   );
 }

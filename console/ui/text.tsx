@@ -16,6 +16,15 @@ export function Name({ text }: { readonly text: string }): VNode {
   );
 }
 
+/** A link whose text is a {@link Name}. */
+export function NameLink({ text, ...link }: { text: string; href: string; title?: string }): VNode {
+  return (
+    <a {...link}>
+      <Name text={text} />
+    </a>
+  );
+}
+
 /** The name of a znode. A URL-encoded one is decoded, marked, and shown as stored on hover. */
 export function NodeName({ name }: { readonly name: string }): VNode {
   const text = readableName(name);

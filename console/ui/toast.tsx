@@ -1,5 +1,6 @@
 import { signal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
+import { Button, IconButton } from './controls.tsx';
 import { Icon } from './icon.tsx';
 
 type ToastOptions = {
@@ -41,25 +42,17 @@ export function Toasts(): VNode {
           <Icon name={it.tone ?? 'ok'} />
           <span class="grow">{it.message}</span>
           {it.action && (
-            <button
-              type="button"
-              class="button small"
+            <Button
+              look="small"
               onClick={() => {
                 dismiss(it);
                 it.action?.run();
               }}
             >
               {it.action.label}
-            </button>
+            </Button>
           )}
-          <button
-            type="button"
-            class="button quiet square"
-            aria-label="Dismiss"
-            onClick={() => dismiss(it)}
-          >
-            <Icon name="close" />
-          </button>
+          <IconButton icon="close" label="Dismiss" onClick={() => dismiss(it)} />
         </div>
       ))}
     </div>

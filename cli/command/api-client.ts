@@ -1,4 +1,5 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
+import { parseShaped } from '../../lib/json-shape.ts';
 import { ApiError } from '../../subtree/api/api-error.ts';
 import { API_PREFIX, targetOf } from '../../subtree/api/api-query.ts';
 import type * as Api from '../../subtree/api/api-types.ts';
@@ -128,10 +129,5 @@ function errorOf({ code, message, remedy, details }: Api.ApiProblem): ApiError {
 
 /** Returns null unless a text is a JSON object or list. */
 export function objectIn(line: string): object | null {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === 'object' ? value : null;
-  } catch {
-    return null;
-  }
+  return parseShaped(line, (value): value is object | null => typeof value === 'object');
 }

@@ -7,3 +7,9 @@ export function nullIf(...codes: readonly number[]): (error: unknown) => null {
     throw error;
   };
 }
+
+/** The same for a ZkError with any code. */
+export function nullIfFailed(error: unknown): null {
+  if (isZkError(error)) return null;
+  throw error;
+}

@@ -3,6 +3,7 @@ import { type Address, addressText } from '../../health/address.ts';
 import { learnEnsemble } from '../../health/learn-ensemble.ts';
 import { examineMember } from '../../health/member-answer.ts';
 import { namedServers } from '../../health/named-servers.ts';
+import { isObject, parseShaped } from '../../lib/json-shape.ts';
 import { MEMBERS, notWhitelisted } from '../../protocol/admin-words.ts';
 import {
   type ActionName,
@@ -109,10 +110,5 @@ async function firstOkapi(
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? { ...value } : {};
-  } catch {
-    return {};
-  }
+  return parseShaped(text, isObject) ?? {};
 }

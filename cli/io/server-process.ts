@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { BlockList, isIPv6 } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
 import type { Endpoint } from '../../client/connect-string.ts';
+import { unlessThrown } from '../../lib/error-code.ts';
 
 /** What is measured of the process of a server. */
 export type ServerProcess = {
@@ -54,14 +55,16 @@ export function findServerProcess(
 
 function isLocal(host: string): boolean {
   if (/^(::ffff:)?127\./.test(host)) return true;
-  const own = orElse([], () => Object.values(networkInterfaces()).flatMap((it) => it ?? []));
+  const own = unlessThrown(() => Object.values(networkInterfaces()).flatMap((it) => it ?? []), []);
   return own.some(({ address }) => isSameAddress(address, host));
 }
 
 /** Returns the sockets that accept connections to an address, as links in /proc name them. */
 function findListeners({ host, port }: Endpoint, proc: string): readonly string[] {
   const listeners = ['tcp', 'tcp6']
-    .flatMap((name) => orElse('', () => readFileSync(`${proc}/net/${name}`, 'latin1')).split('\n'))
+    .flatMap((name) =>
+      unlessThrown(() => readFileSync(`${proc}/net/${name}`, 'latin1'), '').split('\n'),
+    )
     .flatMap((line) => {
       const [, local = '', , state, , , , , , inode] = line.trim().split(/ +/);
       const [address = '', hexPort = ''] = local.split(':');
@@ -90,25 +93,17 @@ function isSameAddress(a: string, b: string): boolean {
   return list.check(b, isIPv6(b) ? 'ipv6' : 'ipv4');
 }
 
+/** Processes and their files disappear at any time, and those of other users are not readable. */
 function findServers(proc: string): readonly number[] {
   const commandOf = (pid: string): string =>
-    orElse('', () => readFileSync(`${proc}/${pid}/cmdline`, 'latin1')).replaceAll('\0', ' ');
-  return orElse([], () => readdirSync(proc))
+    unlessThrown(() => readFileSync(`${proc}/${pid}/cmdline`, 'latin1'), '').replaceAll('\0', ' ');
+  return unlessThrown(() => readdirSync(proc), [])
     .filter((name) => /^\d+$/.test(name) && SERVER_COMMAND.test(commandOf(name)))
     .map(Number);
 }
 
 function hasSocket(directory: string, sockets: readonly string[]): boolean {
-  return orElse([], () => readdirSync(`${directory}/fd`)).some((fd) =>
-    sockets.includes(orElse('', () => readlinkSync(`${directory}/fd/${fd}`))),
+  return unlessThrown(() => readdirSync(`${directory}/fd`), []).some((fd) =>
+    sockets.includes(unlessThrown(() => readlinkSync(`${directory}/fd/${fd}`), '')),
   );
-}
-
-/** Processes and their files disappear at any time, and those of other users are not readable. */
-function orElse<T>(fallback: T, read: () => T): T {
-  try {
-    return read();
-  } catch {
-    return fallback;
-  }
 }

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { connect as connectSocket, isIP } from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
 import { openLogin } from '../../../client/io/open-login.ts';
 import { socketsOf } from '../../../client/io/tls-sockets.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
@@ -192,15 +191,12 @@ export class BenchTarget {
   /** @throws CommandError if the server accepts no connection any more */
   async #whenConnected(): Promise<void> {
     const client = this.#client;
-    const giveUp = new AbortController();
-    const tooLate = delay(RECONNECT_MS, null, { signal: giveUp.signal }).then(() => {
-      throw new CommandError(client.lastFailure ?? 'there is no connection');
+    const signal = AbortSignal.timeout(RECONNECT_MS);
+    await client.whenConnected({ signal }).catch((error: unknown) => {
+      throw signal.aborted
+        ? new CommandError(client.lastFailure ?? 'there is no connection')
+        : error;
     });
-    try {
-      await Promise.race([client.whenConnected(), tooLate]);
-    } finally {
-      giveUp.abort();
-    }
   }
 
   async #withoutChroot<T>(read: (client: OkapiClient) => Promise<T>): Promise<T> {

@@ -1,9 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { cpuTimeMs } from '../../../lib/cpu-time.ts';
-import { hasCode } from '../../../lib/error-code.ts';
+import { hasCode, unlessThrown } from '../../../lib/error-code.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { ServerProcess } from '../../io/server-process.ts';
+import { type Sample } from '../figures.ts';
 import type { TimeWindow } from '../measurement.ts';
 import {
   type ThreadTimes,
@@ -13,14 +14,7 @@ import {
   unavailable,
 } from '../thread-usage.ts';
 
-export type Usage = {
-  /** CPU time of the server for each ms; null without a pid, or if the time was too short. */
-  readonly serverCpuShare: number | null;
-  /** Null if the server is not measured. */
-  readonly threadUsage: ThreadUsage | null;
-  /** Share of the time in which the event loop of this process was busy. */
-  readonly generatorShare: number;
-};
+export type Usage = Pick<Sample, 'serverCpuShare' | 'threadUsage' | 'generatorShare'>;
 
 /**
  * Measures how busy a server and this process are while `run` runs, as far as it is in `window`.
@@ -72,19 +66,11 @@ function read(server: ServerProcess | null): Reading {
   const hasThreads = pid !== null && server?.whyNoThreads === null;
   return {
     nowMs: performance.now(),
-    cpuMs: pid === null ? null : cpuTimeIfRunning(pid),
+    // The load reports the end of the process as a lost connection.
+    cpuMs: pid === null ? null : unlessThrown(() => readCpuTimeMs(pid), null),
     threads: hasThreads ? readThreadTimes(`/proc/${pid}`) : null,
     loop: performance.eventLoopUtilization(),
   };
-}
-
-/** Returns null if the process has ended, which the load reports as a lost connection. */
-function cpuTimeIfRunning(pid: number): number | null {
-  try {
-    return readCpuTimeMs(pid);
-  } catch {
-    return null;
-  }
 }
 
 function usageBetween(first: Reading | null, last: Reading, server: ServerProcess | null): Usage {

@@ -1,6 +1,7 @@
 import { openSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { ReadStream } from 'node:tty';
+import { unlessThrown } from '../../../lib/error-code.ts';
 import { InvocationError } from '../exit.ts';
 
 /**
@@ -10,7 +11,7 @@ import { InvocationError } from '../exit.ts';
  * @throws InvocationError at Ctrl-D
  */
 export async function askPassword(prompt: string): Promise<string | null> {
-  const input = process.stderr.isTTY ? openTerminal() : null;
+  const input = process.stderr.isTTY ? unlessThrown(openTerminal, null) : null;
   if (input === null) return null;
   // Without an output, readline edits the line and shows nothing. The echo is off from here on.
   const lines = createInterface({ input, terminal: true, historySize: 0 });
@@ -31,13 +32,9 @@ export async function askPassword(prompt: string): Promise<string | null> {
   }
 }
 
-function openTerminal(): ReadStream | null {
-  try {
-    // Windows needs write access to switch the echo off.
-    return new ReadStream(
-      process.platform === 'win32' ? openSync('//./CONIN$', 'r+') : openSync('/dev/tty', 'r'),
-    );
-  } catch {
-    return null;
-  }
+function openTerminal(): ReadStream {
+  // Windows needs write access to switch the echo off.
+  return new ReadStream(
+    process.platform === 'win32' ? openSync('//./CONIN$', 'r+') : openSync('/dev/tty', 'r'),
+  );
 }

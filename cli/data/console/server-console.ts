@@ -1,5 +1,4 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
-import { isZkError } from '../../../client/zk-error.ts';
 import { type Address, addressText } from '../../../health/address.ts';
 import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
 import { probeServer } from '../../../health/probe-result.ts';
@@ -10,6 +9,7 @@ import { API_PREFIX } from '../../../subtree/api/api-query.ts';
 import type { ApiErrorCode, ApiProblem } from '../../../subtree/api/api-types.ts';
 import { objectIn } from '../../command/api-client.ts';
 import { CommandError } from '../../command/exit.ts';
+import { nullIfFailed } from '../../connect/null-if.ts';
 
 export type ServerConsolePorts = {
   /** The servers that the command line names. */
@@ -125,9 +125,6 @@ export class ServerConsole {
     if (client?.endpoint == null || addressText(client.endpoint) !== addressText(address)) {
       return null;
     }
-    return client.httpTicket().catch((error: unknown) => {
-      if (isZkError(error)) return null;
-      throw error;
-    });
+    return client.httpTicket().catch(nullIfFailed);
   }
 }

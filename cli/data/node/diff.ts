@@ -2,7 +2,7 @@ import { isZkError } from '../../../client/zk-error.ts';
 import { equalData } from '../../../lib/text/equal-data.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { isSystemPath } from '../../../protocol/path.ts';
+import { CONFIG_PATH, isSystemPath } from '../../../protocol/path.ts';
 import { isKeepersOwn } from '../../../subtree/transfer/copy-source.ts';
 import { countersToKeep, lowerCounters } from '../../../subtree/tree/counters.ts';
 import { hasOwner, isOtherKind } from '../../../subtree/tree/present-nodes.ts';
@@ -62,8 +62,6 @@ const TEXT = {
 
 /** Lines of the data of a znode that only one side has. */
 const SHOWN_LINES = 5;
-/** Lists the members, so it differs between any two ensembles. */
-const CONFIG_PATH = '/zookeeper/config';
 const HIDDEN_COUNTERS =
   'ClickHouse Keeper does not show its counters of sequential children, so a lower one can go unnoticed';
 
@@ -99,6 +97,7 @@ export const diff = defineCommand(TEXT, async (args, outer) => {
     const entry = left?.kind === 'denied' ? left : (right ?? left)!;
     if (visit.note(entry)) await context.out.drained();
     if (left?.kind === 'denied' || right?.kind === 'denied') continue;
+    // This znode lists the members, so it differs between any two ensembles.
     if (entry.path === CONFIG_PATH && entry.depth > 0 && first.servers !== second.servers) continue;
     hidesCounters ||= right?.isOfKeeper === true;
     // ClickHouse Keeper has /keeper instead of /zookeeper, which comes later in the walk.

@@ -5,6 +5,7 @@ import { equalData } from '../../../lib/text/equal-data.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { shortened, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
+import { sizeText } from '../../output/value-text.ts';
 import { paint, visibleText } from '../../output/visible-text.ts';
 
 export type DifferenceOptions = {
@@ -34,9 +35,8 @@ export function valueDifference(
   if (equalData(before, after)) return [];
   const [old, now] = [textOf(before), textOf(after)];
   if (old === null || now === null || old === now) {
-    return [
-      `${old === now && old !== null ? '' : 'binary '}data: ${size(before)} -> ${size(after)}`,
-    ];
+    const sizes = [before, after].map((data) => sizeText(data?.length ?? null)).join(' -> ');
+    return [`${old === now && old !== null ? '' : 'binary '}data: ${sizes}`];
   }
   // Most values have no final line feed, which is then not worth a remark.
   const hasEnd = old.endsWith('\n') || now.endsWith('\n');
@@ -58,10 +58,6 @@ export function valueDifference(
 function textOf(data: Uint8Array | null): string | null {
   if (data === null) return '';
   return isUtf8(data) && !data.includes(0) ? asBuffer(data).toString() : null;
-}
-
-function size(data: Uint8Array | null): string {
-  return data === null ? 'null' : `${data.length} B`;
 }
 
 function linesOf(text: string): string[] {

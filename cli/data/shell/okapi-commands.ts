@@ -1,10 +1,11 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
+import { abortable } from '../../../client/recipes/waiting.ts';
 import type { WatchListener } from '../../../client/watch.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { WatcherType } from '../../../protocol/watch-event.ts';
 import type { AnyArguments, Command } from '../../command/command.ts';
-import { type Context, NO_TARGET, type Target } from '../../command/context.ts';
+import { type Context, NO_TARGET, type SystemContext, type Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { runCommand } from '../../command/run-command.ts';
 import type { Output } from '../../output/output.ts';
@@ -12,7 +13,7 @@ import type { ShellSession } from './shell-session.ts';
 
 export type OkapiCommandPorts = {
   /** Returns a context for one command; `close` closes the sessions that it has opened. */
-  newContext(): Context & { close(): Promise<void> };
+  newContext(): SystemContext;
   /** What the command line of the shell names. */
   readonly target: Target;
   /** Whether standard input has the lines of the shell, and so no data for a command. */
@@ -51,7 +52,7 @@ export async function runInSession(
   const lent = (target: Target): Target => ({
     ...target,
     connect: async () => {
-      const loan = lendClient(await untilAborted(target.connect(), signal));
+      const loan = lendClient(await abortable(target.connect(), signal));
       loans.push(loan);
       return loan.client;
     },
@@ -63,7 +64,7 @@ export async function runInSession(
       stopsItself = true;
       return signal;
     },
-    pause: (ms) => (stopsItself ? base.pause(ms) : untilAborted(base.pause(ms), signal)),
+    pause: (ms) => (stopsItself ? base.pause(ms) : abortable(base.pause(ms), signal)),
     // Commands that read files or the API wait for their output, and not for the session.
     out: stoppable(base.out, () => stopsItself || signal.throwIfAborted()),
     readInput: () => (ports.ownsInput ? Promise.reject(inputIsTaken()) : base.readInput()),
@@ -85,16 +86,6 @@ export async function runInSession(
     base.progress.end();
     await base.close();
   }
-}
-
-/** Settles as `work` does, or rejects with the reason of the signal. */
-export function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason);
-    if (signal.aborted) abort();
-    signal.addEventListener('abort', abort, { once: true });
-    void work.then(resolve, reject).then(() => signal.removeEventListener('abort', abort));
-  });
 }
 
 /** Resolves with the connected client of a session. @throws CommandError; ZkError */
@@ -141,8 +132,7 @@ export function sessionTarget(session: ShellSession, target: Target): Target {
       return connectedClient(session);
     },
     openApi: async (client) => target.openApi(client ?? (await connectedClient(session))),
-    http: (method, path, server = session.servers, ...rest) =>
-      target.http(method, path, server, ...rest),
+    http: (method, path, server = session.servers) => target.http(method, path, server),
   };
 }
 

@@ -1,8 +1,9 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
 import { isFinal, type OkapiClient, type StateListener } from '../../../client/okapi-client.ts';
-import { isZkError, ZkError } from '../../../client/zk-error.ts';
+import { ZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Identity } from '../../connect/login/login.ts';
+import { nullIfFailed } from '../../connect/null-if.ts';
 
 export type ShellSessionPorts = {
   /** Starts a client that is logged in as the command line says, without waiting for a server. */
@@ -128,13 +129,8 @@ export class ShellSession {
     return client;
   }
 
+  /** Resolves with whether a server has accepted the identity. */
   async #send({ scheme, id }: Identity): Promise<boolean> {
-    try {
-      await this.#client.addAuth(scheme, id);
-      return true;
-    } catch (error) {
-      if (!isZkError(error)) throw error;
-      return false;
-    }
+    return (await this.#client.addAuth(scheme, id).catch(nullIfFailed)) !== null;
   }
 }

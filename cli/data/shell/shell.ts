@@ -1,4 +1,5 @@
 import { ConnectStringError } from '../../../client/connect-string.ts';
+import { abortable } from '../../../client/recipes/waiting.ts';
 import { ZkError } from '../../../client/zk-error.ts';
 import { nearestName } from '../../../lib/nearest-name.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
@@ -17,7 +18,6 @@ import {
   type OkapiCommandPorts,
   runInSession,
   sessionTarget,
-  untilAborted,
 } from './okapi-commands.ts';
 import { splitPromptLine } from './prompt-words.ts';
 import { findCommand, isZkCliLine, OWN_COMMANDS } from './shell-commands.ts';
@@ -146,7 +146,7 @@ export class Shell {
       if (name !== 'connect' && name !== 'close') this.#renewSession();
       if (!this.knows(name)) throw this.#unknown(name);
     }
-    if (name === 'cd') return untilAborted(this.#changeDirectory(rest), signal);
+    if (name === 'cd') return abortable(this.#changeDirectory(rest), signal);
     if (name === 'pwd') return this.#print(this.workingDirectory);
     if (name === 'okapi') return this.#runOkapi(rest, signal);
     const isZkCli = this.#isPrompt ? isZkCliLine(words) : ZKCLI_USAGES.has(name);
@@ -175,7 +175,7 @@ export class Shell {
     // The command reports an invalid path in its own words.
     if (pathProblem(line.operands[0] ?? '') !== null) return;
     const asking = questionBefore(command.name, line, sessionTarget(session, target));
-    const question = await untilAborted(asking, signal);
+    const question = await abortable(asking, signal);
     if (question === null || (await confirm(question))) return;
     throw new CommandError('nothing was changed: the answer was not yes');
   }
@@ -188,13 +188,13 @@ export class Shell {
       if (password !== null) return this.#runZkCli([name, scheme, `${user}:${password}`], signal);
     }
     try {
-      await untilAborted(zkCli.run(words, this.#inDirectory.bind(this), signal), signal);
+      await abortable(zkCli.run(words, this.#inDirectory.bind(this), signal), signal);
     } catch (error) {
       const refusal = refusalIn(error);
       if (this.#isPrompt && error instanceof ZkCliError && refusal !== null) {
         const { explainRefusal } = await import('../../command/explain-refusal.ts');
         const asking = explainRefusal(refusal, [sessionTarget(session, target)], null);
-        throw new ZkCliError(`${error.message}\n${await untilAborted(asking, signal)}`);
+        throw new ZkCliError(`${error.message}\n${await abortable(asking, signal)}`);
       }
       const reason = this.#isPrompt && !session.isConnected ? session.client.lastFailure : null;
       const isLoss = error instanceof ZkCliError && error.code === ErrorCode.CONNECTIONLOSS;

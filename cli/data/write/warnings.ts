@@ -1,10 +1,10 @@
 /** What a person at a terminal is told about a risky change. The console warns of the same. */
 import type { OkapiClient } from '../../../client/okapi-client.ts';
-import { isZkError } from '../../../client/zk-error.ts';
 import { isJson } from '../../../lib/text/is-json.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { Target } from '../../command/context.ts';
+import { nullIfFailed } from '../../connect/null-if.ts';
 import { identitiesOf } from '../../connect/session-user.ts';
 
 export const LOCK_OUT = 'this ACL may lock you out: no entry is known to give you r, or a';
@@ -44,10 +44,5 @@ export function breaksJson(before: Uint8Array | null, after: Uint8Array | string
 
 /** Returns the data of a znode; null if it cannot be read, which must not prevent a write. */
 export async function dataIfReadable(client: OkapiClient, path: string): Promise<Buffer | null> {
-  return (await client.getData(path).catch(unread))?.data ?? null;
-}
-
-function unread(error: unknown): null {
-  if (isZkError(error)) return null;
-  throw error;
+  return (await client.getData(path).catch(nullIfFailed))?.data ?? null;
 }

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { Readable } from 'node:stream';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { type Address, addressText } from '../../../../health/address.ts';
@@ -60,10 +61,8 @@ async function withRemedy({ status, lines }: LinesReply, remedy: string): Promis
   return { status, lines: replaced };
 }
 
-async function arrayOf(lines: LinesReply['lines']): Promise<string[]> {
-  const all: string[] = [];
-  for await (const line of lines) all.push(line);
-  return all;
+function arrayOf(lines: LinesReply['lines']): Promise<string[]> {
+  return Readable.from(lines).toArray();
 }
 
 async function ticketOf(
@@ -84,12 +83,8 @@ async function ticketOf(
   }
   // The server closes the connection. A request fails until the client has noticed that.
   await session.exists('/').catch(() => null);
-  throw new CommandError(
-    `${failure}: it is Apache ZooKeeper, which serves no history; ${FROM_FILES}`,
-    {
-      code: 'NO_HISTORY',
-    },
-  );
+  const why = 'it is Apache ZooKeeper, which serves no history';
+  throw new CommandError(`${failure}: ${why}; ${FROM_FILES}`, { code: 'NO_HISTORY' });
 }
 
 type Get = {

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import { unlessThrown } from '../../../../lib/error-code.ts';
 import { isRunning } from '../../../../lib/io/is-running.ts';
 import { ifGoneOrHidden } from '../../../../lib/io/proc-errors.ts';
 
@@ -43,7 +44,8 @@ const HAS_CHILD_LISTS = existsSync('/proc/thread-self/children');
  * one, and on Linux all processes that have inherited a variable or a socket.
  *
  * No method throws. While the processes cannot be listed, signals go to the group and to the known
- * processes, and the family does not count as ended.
+ * processes, and the family does not count as ended. Read errors are ignored only for details on
+ * which that does not depend.
  */
 export class ProcessTree {
   readonly #marks: FamilyMarks;
@@ -105,7 +107,7 @@ export class ProcessTree {
 
   /** Sends a signal to the processes that the keys of this process's terminal do not reach. */
   signalBackground(name: NodeJS.Signals): void {
-    const ownGroup = orElse([], () => listProcesses(process.pid))[0]?.group;
+    const ownGroup = unlessThrown(() => listProcesses(process.pid), [])[0]?.group;
     for (const { pid, group } of this.#members()) if (group !== ownGroup) send(pid, name);
   }
 
@@ -218,13 +220,13 @@ export function whyNotListable(): string | null {
 
 /** Returns the id of a process, and on Linux its name, as in `4711 (sleep)`. */
 export function describeProcess(pid: number): string {
-  const name = orElse('', () => readProc(pid, 'comm')).trim();
+  const name = unlessThrown(() => readProc(pid, 'comm'), '').trim();
   return name === '' ? String(pid) : `${pid} (${name})`;
 }
 
 /** Closes a socket, and returns its {@link openFileOf}. Node.js does not tell its descriptor. */
 export function closeAndName(socket: Socket): string {
-  const fds = orElse([], () => readdirSync('/proc/self/fd').map(Number));
+  const fds = unlessThrown(() => readdirSync('/proc/self/fd').map(Number), []);
   const list = (): string[] => fds.map((fd) => openFileOf(process.pid, fd));
   const before = list();
   socket.destroy();
@@ -234,16 +236,7 @@ export function closeAndName(socket: Socket): string {
 
 /** Returns what a descriptor refers to, as in `socket:[4711]`; '' if that cannot be read. */
 function openFileOf(pid: number, fd: number): string {
-  return orElse('', () => readlinkSync(`/proc/${pid}/fd/${fd}`));
-}
-
-/** For details on which it does not depend whether a known process counts as ended. */
-function orElse<T>(fallback: T, read: () => T): T {
-  try {
-    return read();
-  } catch {
-    return fallback;
-  }
+  return unlessThrown(() => readlinkSync(`/proc/${pid}/fd/${fd}`), '');
 }
 
 /** Whether a process exists that /proc does not show, as with hidepid after `sudo`. */
@@ -253,7 +246,7 @@ function isHidden(pid: number): boolean {
 
 /** Returns whether the keys of the terminal send their signals to this process's group. */
 export function isInForeground(): boolean {
-  const [, , group, , , foregroundGroup] = orElse([], () => statFields(process.pid));
+  const [, , group, , , foregroundGroup] = unlessThrown(() => statFields(process.pid), []);
   return group === foregroundGroup;
 }
 

@@ -1,4 +1,5 @@
 import { isZkError } from '../../../../client/zk-error.ts';
+import { childPath } from '../../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import type { ZkCliPorts } from './zkcli-command.ts';
 
@@ -29,8 +30,7 @@ export async function visitSubtree(
           throw list.reason;
         }
         if (list.status === 'rejected' || list.value.length === 0) continue;
-        const prefix = window[index] === '/' ? '/' : `${window[index]}/`;
-        const paths = list.value.toSorted().map((name) => prefix + name);
+        const paths = list.value.toSorted().map((name) => childPath(window[index]!, name));
         await visit(paths);
         await descend(paths);
       }
@@ -50,8 +50,7 @@ export async function listByLevel(root: string, ports: ZkCliPorts): Promise<stri
     at += window.length;
     const lists = await Promise.all(window.map((it) => client.getChildren(it)));
     for (const [index, names] of lists.entries()) {
-      const prefix = window[index] === '/' ? '/' : `${window[index]}/`;
-      for (const name of names) paths.push(prefix + name);
+      for (const name of names) paths.push(childPath(window[index]!, name));
     }
   }
   return paths;

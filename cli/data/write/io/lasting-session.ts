@@ -51,26 +51,6 @@ export async function connectPatiently(
   return null;
 }
 
-/** Lets a loop sleep until something has happened. A `ring` before `wait` is not lost. */
-export class Wakeup {
-  #hasRung = false;
-  #wake: (() => void) | null = null;
-
-  readonly ring = (): void => {
-    this.#hasRung = true;
-    this.#wake?.();
-  };
-
-  async wait(): Promise<void> {
-    if (!this.#hasRung) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-    this.#hasRung = false;
-  }
-}
-
 /**
  * Runs `work` until it ends, `stop` aborts or the time is over, whatever `work` is waiting for. The
  * signal of `work` aborts in each case.

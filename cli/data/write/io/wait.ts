@@ -1,5 +1,6 @@
 import type { NodeStat } from '../../../../client/node-stat.ts';
 import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
+import { Wakeup } from '../../../../client/recipes/waiting.ts';
 import type { WatchEvent } from '../../../../client/watch.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
@@ -10,13 +11,7 @@ import { PATH_OPERAND } from '../../../command/znode-operands.ts';
 import { resolvePath } from '../../../command/znode-path.ts';
 import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
 import { lineText } from '../../../output/value-text.ts';
-import {
-  connectPatiently,
-  isConnectionError,
-  runUntil,
-  timeoutOption,
-  Wakeup,
-} from './lasting-session.ts';
+import { connectPatiently, isConnectionError, runUntil, timeoutOption } from './lasting-session.ts';
 
 const TEXT = {
   name: 'wait',
@@ -99,8 +94,8 @@ class Waiter {
 
   /** Resolves with true when the condition is met, and false at the end of session or signal. */
   async follow(client: OkapiClient, signal: AbortSignal): Promise<boolean> {
-    const stopListening = client.onState(this.#wakeup.ring);
-    signal.addEventListener('abort', this.#wakeup.ring);
+    const stopListening = client.onState(this.#wakeup.notify);
+    signal.addEventListener('abort', this.#wakeup.notify);
     try {
       while (!signal.aborted && !isFinal(client.state)) {
         try {
@@ -136,6 +131,6 @@ class Waiter {
   readonly #onEvent = ({ type }: WatchEvent): void => {
     const wanted = { exists: 'NodeCreated', gone: 'NodeDeleted', changed: 'Node' }[this.#condition];
     this.#wasMet ||= type.startsWith(wanted);
-    this.#wakeup.ring();
+    this.#wakeup.notify();
   };
 }

@@ -1,4 +1,5 @@
 import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
+import { Wakeup } from '../../../../client/recipes/waiting.ts';
 import type { WatchEvent, WatchEventType } from '../../../../client/watch.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
@@ -11,13 +12,7 @@ import { PATH_OPERAND } from '../../../command/znode-operands.ts';
 import { resolvePath } from '../../../command/znode-path.ts';
 import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
 import { dataJson, dataText, hexText, lineText } from '../../../output/value-text.ts';
-import {
-  connectPatiently,
-  isConnectionError,
-  runUntil,
-  timeoutOption,
-  Wakeup,
-} from './lasting-session.ts';
+import { connectPatiently, isConnectionError, runUntil, timeoutOption } from './lasting-session.ts';
 
 const TEXT = {
   name: 'watch',
@@ -109,9 +104,9 @@ class Watcher {
         this.#lostMs = nowMs - Math.ceil(client.clock.monotonicMs() - client.lastContactMs());
         out.error(`the connection is lost (${reason ?? state}); reconnecting`);
       }
-      this.#wakeup.ring();
+      this.#wakeup.notify();
     });
-    signal.addEventListener('abort', this.#wakeup.ring);
+    signal.addEventListener('abort', this.#wakeup.notify);
     try {
       while (!signal.aborted) {
         if (!isSet && client.state === 'connected') {
@@ -172,7 +167,7 @@ class Watcher {
       this.#queue.push({ ...event, kind: 'event', name, ms });
     else if (last?.kind === 'gap') last.ms = ms;
     else this.#queue.push({ kind: 'gap', sinceMs: ms, ms, reason: 'the output was too slow' });
-    this.#wakeup.ring();
+    this.#wakeup.notify();
   };
 
   async #print(items: readonly Item[], client: OkapiClient): Promise<void> {

@@ -79,13 +79,11 @@ export function benchPlan(args: Args, preset: string | null = null): BenchPlan {
   if (server === null) {
     throw new InvocationError('<address> is missing; name it, as in okapi bench localhost:2181');
   }
-  const against = args.against;
+  const { against, case: names, acl } = args;
   const servers = [serverOf(server, pidOf(args, 'pid'))];
   if (against !== null) servers.push(serverOf(against, pidOf(args, 'against-pid')));
-  const names = args.case;
   const defaultRounds = against === null ? 1 : DEFAULT_COMPARED_ROUNDS;
   const rate = numberOf(args, 'rate', { least: 0.1, most: 1_000_000 });
-  const acl = args.acl;
   return {
     servers,
     cases: names === null ? CASES : selectCases(names.split(',').filter((name) => name !== '')),

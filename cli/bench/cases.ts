@@ -13,10 +13,7 @@ export type LoadGroup = {
   readonly depth: number;
 };
 
-export type BenchCase = {
-  readonly name: string;
-  readonly summary: string;
-} & (
+export type BenchCase = { readonly name: string } & (
   | { readonly kind: 'requests'; readonly groups: readonly LoadGroup[] }
   /** Clients with a one-shot watch on the same znode, which one more client changes. */
   | { readonly kind: 'watches'; readonly watcherCount: number }
@@ -42,26 +39,13 @@ export const CASES: readonly BenchCase[] = [
   requests('mixed', 16, 32),
   {
     name: 'bulk',
-    summary: 'create --znodes znodes by multis of 50',
     kind: 'requests',
     groups: [{ row: 'bulk', operation: 'createMany', connectionCount: 4, depth: 4 }],
   },
-  {
-    name: 'watches',
-    summary: 'notify 1,000 watchers of one znode',
-    kind: 'watches',
-    watcherCount: 1000,
-  },
-  {
-    name: 'sessions',
-    summary: 'open and close sessions, 32 at a time',
-    kind: 'sessions',
-    connectionCount: 32,
-    groups: [],
-  },
+  { name: 'watches', kind: 'watches', watcherCount: 1000 },
+  { name: 'sessions', kind: 'sessions', connectionCount: 32, groups: [] },
   {
     name: 'children',
-    summary: 'list 10,000 children on 16 connections, while another client reads',
     kind: 'requests',
     groups: [
       { row: 'children', operation: 'getChildren', connectionCount: 16, depth: 1 },
@@ -74,7 +58,6 @@ export const CASES: readonly BenchCase[] = [
 const FAIRNESS_CASES: readonly BenchCase[] = [
   {
     name: 'greedy',
-    summary: 'one client has 1,000 writes outstanding, while two others read and write',
     kind: 'requests',
     groups: [
       { row: 'greedy', operation: 'set', connectionCount: 1, depth: 1000 },
@@ -84,7 +67,6 @@ const FAIRNESS_CASES: readonly BenchCase[] = [
   },
   {
     name: 'crowd',
-    summary: 'open and close sessions, while 3,000 clients read and one writes',
     kind: 'sessions',
     connectionCount: 32,
     groups: [
@@ -97,7 +79,6 @@ const FAIRNESS_CASES: readonly BenchCase[] = [
 /** Runs only if named, because its requests depend on the server. */
 export const CLICKHOUSE_CASE: BenchCase = {
   name: 'clickhouse',
-  summary: "the multis and lists of ClickHouse's inserts, into 16 replicated tables",
   kind: 'requests',
   groups: [{ row: 'clickhouse', operation: 'insert', connectionCount: TABLE_COUNT, depth: 1 }],
 };
@@ -105,12 +86,7 @@ const ALL_CASES: readonly BenchCase[] = [...CASES, ...FAIRNESS_CASES, CLICKHOUSE
 
 function requests(operation: Operation, connectionCount: number, depth: number): BenchCase {
   const name = `${operation}-${connectionCount}x${depth}`;
-  return {
-    name,
-    summary: operation === 'mixed' ? '90 % get, 10 % set' : operation,
-    kind: 'requests',
-    groups: [{ row: name, operation, connectionCount, depth }],
-  };
+  return { name, kind: 'requests', groups: [{ row: name, operation, connectionCount, depth }] };
 }
 
 /**

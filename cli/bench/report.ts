@@ -120,11 +120,6 @@ function threadText({ name, cpuMicrosPerOp, cpuShare }: ThreadFigures): string {
   return `${name}, ${threeDigits(cpuMicrosPerOp)} µs/op, ${Math.round(cpuShare * 100)} % CPU`;
 }
 
-function threadRatioOf([first, second]: ResultRow['servers']): Ratio | null {
-  if (first === undefined || second === undefined) return null;
-  return busiestThreadRatio(first.samples, second.samples);
-}
-
 function figureText(name: FigureName, value: number | null): string {
   if (value === null) return '-';
   return name === 'opsPerSecond' ? toCountText(Math.round(value)) : threeDigits(value);
@@ -233,12 +228,13 @@ function threadFiguresOf(samples: readonly Sample[]): readonly ThreadFigures[] {
 }
 
 /** Compares the CPU time for each operation of the busiest threads of two servers. */
-function busiestThreadRatio(first: readonly Sample[], second: readonly Sample[]): Ratio | null {
+function threadRatioOf([first, second]: ResultRow['servers']): Ratio | null {
+  if (first === undefined || second === undefined) return null;
   const roundsOf = (samples: readonly Sample[]): readonly (number | null)[] => {
     const [busiest] = threadFiguresOf(samples);
     return busiest === undefined ? [] : samples.map((it) => threadMicrosPerOp(it, busiest.id));
   };
-  return ratioOf(roundsOf(first), roundsOf(second));
+  return ratioOf(roundsOf(first.samples), roundsOf(second.samples));
 }
 
 /** Returns why a sample has no figures of threads; null if it has them, or is not meant to. */

@@ -155,10 +155,6 @@ class FrameTemplate {
     );
   }
 
-  get length(): number {
-    return this.#frame.length;
-  }
-
   /**
    * Writes the request at `at`, and returns its end.
    *

@@ -166,7 +166,7 @@ export type CommandTable = {
   readonly sections: readonly {
     readonly title: string;
     /** Word after `okapi help` that lists this section. */
-    readonly topic?: string;
+    readonly topic: string;
     /** Whether `-D` is keepalived's flag here, and no system property. Default false. */
     readonly hasKeepalivedOptions?: boolean;
     /** Whether the commands also run in `okapi shell`, in its session. Default false. */
@@ -176,7 +176,7 @@ export type CommandTable = {
     readonly commands: readonly CommandEntry[];
   }[];
   /** The commands that most people need, for the first screen of `--help`, with their purpose. */
-  readonly overview?: readonly (readonly [names: readonly string[], what: string])[];
+  readonly overview: readonly (readonly [names: readonly string[], what: string])[];
   /** Shown by `--help`. */
   readonly examples: Declaration['examples'];
 };
@@ -200,6 +200,16 @@ export function usageOf(text: CommandText): string {
     return required === false ? `[${shown}]` : `<${shown}>`;
   });
   return [text.name, ...operands].join(' ');
+}
+
+/** Returns the command lines for the help, without the program's name. */
+export function synopsisOf(text: CommandText): readonly string[] {
+  return text.usage ?? [usageOf(text) + (text.options.length > 0 ? ' [options]' : '')];
+}
+
+/** Returns the description of an option with its choices. */
+export function optionMeaning({ describe, choices }: Option): string {
+  return choices === undefined ? describe : `${describe}: ${choices.join(', ')}`;
 }
 
 /** Returns the name of an option with its dashes, as in `--keep` or `-f`. */

@@ -7,7 +7,8 @@ import {
   type CommandText,
   entriesOf,
   optionHeading,
-  usageOf,
+  optionMeaning,
+  synopsisOf,
 } from './command.ts';
 
 /** Longer lines are hard to read, even on a wide terminal. */
@@ -21,9 +22,8 @@ const ALL_TOPIC = 'all';
  * of all commands follows.
  */
 export function generalHelp(commands: CommandTable, style: TextStyle): string {
-  const { overview = [], sections } = commands;
-  const topics = new Set([...sections.flatMap(({ topic }) => topic ?? []), ALL_TOPIC]);
-  const isShort = style.isTerminal === true && overview.length > 0;
+  const { overview, sections } = commands;
+  const topics = new Set([...sections.map(({ topic }) => topic), ALL_TOPIC]);
   return [
     'Okapi, a coordination server that ZooKeeper clients use unchanged.',
     '',
@@ -38,7 +38,7 @@ export function generalHelp(commands: CommandTable, style: TextStyle): string {
     '',
     `okapi help ${[...topics].join('|')} lists more commands.`,
     'okapi <command> --help describes a command.',
-    ...(isShort ? [] : ['', topicHelp(ALL_TOPIC, commands, style)]),
+    ...(style.isTerminal === true ? [] : ['', topicHelp(ALL_TOPIC, commands, style)]),
   ].join('\n');
 }
 
@@ -74,15 +74,10 @@ export function groupHelp(group: string, commands: CommandTable, style: TextStyl
 export function commandHelp(command: CommandText, style: TextStyle): string {
   const width = widthOf(style);
   const options = [
-    ...command.options.map((option) => [
-      optionHeading(option),
-      option.choices === undefined
-        ? option.describe
-        : `${option.describe}: ${option.choices.join(', ')}`,
-    ]),
+    ...command.options.map((option) => [optionHeading(option), optionMeaning(option)]),
     ['--help', 'print this help'],
   ];
-  const usage = command.usage ?? [usageOf(command) + (options.length > 1 ? ' [options]' : '')];
+  const usage = synopsisOf(command);
   const lines = [
     ...usage.map((line, at) => `${at === 0 ? heading('Usage', style) : '     '}  okapi ${line}`),
     '',

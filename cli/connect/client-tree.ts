@@ -216,13 +216,14 @@ export class ClientTree implements TreePort {
         const problem = 'the connection has ended before the reply, so the outcome is unknown';
         throw new ApiError('OUTCOME_UNKNOWN', problem, 'look at the znode before you repeat it');
       }
-      const { code, cause } = error as ZkError;
+      const failure = error as ZkError;
+      const { code, cause } = failure;
       // The client has not sent it.
       if (cause instanceof RangeError && !isOfCommand) {
         const problem = 'the change is too large: a request can have at most 1 MiB';
         throw new ApiError('TOO_LARGE', problem, 'shorten or split the data');
       }
-      const index = indexOf(error);
+      const index = failure instanceof MultiError ? failure.index : null;
       return {
         kind: 'refused',
         code,
@@ -391,10 +392,6 @@ async function sendOps(client: OkapiClient, ops: readonly WriteOp[]): Promise<Re
     path: result.kind === 'create' ? result.path : ops[at]!.path,
     stat: 'stat' in result && result.stat !== null ? toStat(result.stat) : null,
   }));
-}
-
-function indexOf(error: unknown): number | null {
-  return error instanceof MultiError ? error.index : null;
 }
 
 /** Names each field, because a spread that adds one is many times slower in V8. */

@@ -11,16 +11,15 @@ export async function firstServer(
   warn: (text: string) => void,
 ): Promise<Address> {
   const servers = await namedServers([name], ports);
+  if (servers.length <= 1) return servers[0]!;
   const first = await firstServing(servers, ports);
-  if (servers.length > 1) {
-    warn(`warning: ${addressText(name)} stands for several servers; using ${addressText(first)}`);
-  }
+  warn(`warning: ${addressText(name)} stands for several servers; using ${addressText(first)}`);
   return first;
 }
 
 /** Resolves with the first of these servers that serves clients, or else the first of all. */
 async function firstServing(servers: readonly Address[], ports: ProbePorts): Promise<Address> {
-  for (const address of servers.length > 1 ? servers : []) {
+  for (const address of servers) {
     const { kind } = await examineMember((word) => ports.askWord(address, word));
     if (kind === 'serves') return address;
   }

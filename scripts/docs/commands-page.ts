@@ -9,7 +9,8 @@ import {
   type Option,
   type Options,
   optionHeading,
-  usageOf,
+  optionMeaning,
+  synopsisOf,
 } from '../../cli/command/command.ts';
 import { COMMAND_TABLE } from '../../cli/command-table.ts';
 import {
@@ -177,7 +178,6 @@ export async function commandsPage(): Promise<string> {
 async function section({ name, load }: CommandEntry, firstUses: FirstUses): Promise<string> {
   const { text } = await load();
   const { options, examples } = text;
-  const usage = text.usage ?? [usageOf(text) + (options.length > 0 ? ' [options]' : '')];
   let { description } = text;
   for (const [note, brief] of NOTES) description = description.replace(note, brief);
   const entries = [
@@ -193,7 +193,7 @@ async function section({ name, load }: CommandEntry, firstUses: FirstUses): Prom
     `### okapi ${name}`,
     '',
     '```',
-    ...usage.map((line) => `okapi ${line}`),
+    ...synopsisOf(text).map((line) => `okapi ${line}`),
     '```',
     '',
     ...description.split('\n\n').flatMap((paragraph) => [...wrap(escapeTags(paragraph)), '']),
@@ -249,14 +249,10 @@ function besideClient(options: Options): CommandOption[] {
 }
 
 function optionEntry(option: CommandOption): Entry {
-  const { choices } = option;
-  const describe = option.describe
+  const meaning = optionMeaning(option)
     .replace(VALUE_EXAMPLES, '')
     .replace(/^no effect: .*/, 'options of keepalived that have no effect; `--help` says why');
-  return {
-    name: optionHeading(option),
-    meaning: choices === undefined ? describe : `${describe}: ${choices.join(', ')}`,
-  };
+  return { name: optionHeading(option), meaning };
 }
 
 /** Returns a list with one item for each meaning. */

@@ -144,14 +144,7 @@ export class BenchRun {
       for (const [i, target] of this.#targets.entries()) {
         this.#signal.throwIfAborted();
         await target.prepareCase(benchCase, this.#plan.znodeCount);
-        const measured = await this.#measure(
-          benchCase,
-          target,
-          hasKeeperRequests[i] === true,
-        ).catch((error: unknown) => {
-          if (error instanceof SkippedCaseError) return error;
-          throw error;
-        });
+        const measured = await this.#measure(benchCase, target, hasKeeperRequests[i] === true);
         await target.cleanUpCase();
         if (measured instanceof SkippedCaseError) {
           this.#out.error(`${benchCase.name}: ${target.server.address} ${measured.message}`);
@@ -175,7 +168,7 @@ export class BenchRun {
     benchCase: BenchCase,
     target: BenchTarget,
     hasKeeperRequests: boolean,
-  ): Promise<readonly Sample[]> {
+  ): Promise<readonly Sample[] | SkippedCaseError> {
     const { rate, znodeCount, dataBytes } = this.#plan;
     const { address, root, dataAcl: acl } = target;
     const context: LoadContext = {
@@ -186,7 +179,10 @@ export class BenchRun {
       signal: this.#signal,
     };
     const sources = { root, znodeCount, dataBytes, acl, hasKeeperRequests };
-    return measureCase(benchCase, sources, context);
+    return measureCase(benchCase, sources, context).catch((error: unknown) => {
+      if (error instanceof SkippedCaseError) return error;
+      throw error;
+    });
   }
 
   async #print(row: ResultRow, table: BenchTable): Promise<void> {

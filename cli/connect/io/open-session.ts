@@ -145,10 +145,7 @@ export async function findCauses(options: SessionOptions): Promise<readonly stri
 }
 
 /** Resolves with a server that refuses the TLS of this client, and the reason; else with null. */
-async function findRefusal({
-  servers,
-  tls,
-}: Pick<ConnectOptions, 'servers' | 'tls'>): Promise<string | null> {
+async function findRefusal({ servers, tls }: SessionOptions): Promise<string | null> {
   const options = { timeoutMs: PROBE_TIMEOUT_MS, sockets: socketsOf(tls) };
   const refusals = parseConnectString(servers).endpoints.map(async (endpoint) => {
     const why = await whyRefused(endpoint, options);

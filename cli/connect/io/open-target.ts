@@ -69,6 +69,7 @@ export async function openTarget(
     onSession(session);
     return session;
   };
+  const httpClient = () => import('../http/io/http-client.ts');
   const openApi = async (session: OkapiClient): Promise<ApiClient> =>
     (await import('../http/io/open-api.ts')).openApi(session, { login, access });
   return {
@@ -81,15 +82,10 @@ export async function openTarget(
     openApi: async (session) => openApi(session ?? (await connect(servers))),
     openApiOf: async (server) => openApi(await connect(server)),
     http: async (method, path, server = servers) =>
-      (await import('../http/io/http-client.ts')).askOverHttp(server, {
-        method,
-        path,
-        access,
-        login,
-      }),
+      (await httpClient()).askOverHttp(server, { method, path, access, login }),
     download: async (path, server, read) => {
       const question = { method: 'GET', path, access, login, timeoutMs: DOWNLOAD_TIMEOUT_MS };
-      return (await import('../http/io/http-client.ts')).readOverHttp(server, question, read);
+      return (await httpClient()).readOverHttp(server, question, read);
     },
     openLinks: async () => {
       await login.authorization();

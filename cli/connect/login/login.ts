@@ -161,16 +161,8 @@ async function readSasl(
   const principal = auth?.scheme === KERBEROS ? auth.id : '';
   return kerberosOptions(
     { ...(keytab === null ? {} : { keytab }), ...(principal === '' ? {} : { principal }) },
-    kerberosSettings(sources),
+    sources,
   );
-}
-
-/** Returns a function that finds a property of Kerberos where Apache's client finds it. */
-function kerberosSettings(sources: LoginSources): (name: string) => string | null {
-  const { systemProperties, defaults } = sources;
-  const flags = propertiesOf(sources.variable('CLIENT_JVMFLAGS') ?? '');
-  return (name) =>
-    (systemProperties.get(name) ?? defaults.kerberos.get(name) ?? flags.get(name)) || null;
 }
 
 function saslUserOf(id: string): SaslUser {
@@ -207,7 +199,7 @@ async function readJaasUser(sources: LoginSources, ports: LoginPorts): Promise<S
     if (module === undefined && path === flags.get(JAAS_PROPERTY)) return null;
     if (module !== undefined && isKerberosModule(module)) {
       const credentials = credentialsOfModule(module, `${file}: the section ${section}`);
-      return kerberosOptions(credentials, kerberosSettings(sources));
+      return kerberosOptions(credentials, sources);
     }
     const username = module?.options.get('username');
     const password = module?.options.get('password');
@@ -250,15 +242,12 @@ function headerOf({ scheme, id }: Identity): string {
 
 type Credentials = Pick<SaslKerberos, 'keytab' | 'principal' | 'ticketCache'>;
 
-/**
- * Returns the option `sasl` of a client, with what the properties of Apache's client say.
- *
- * @param setting returns the value of a property; null if it is absent
- */
-function kerberosOptions(
-  credentials: Credentials,
-  setting: (name: string) => string | null,
-): SaslKerberos {
+/** Returns the option `sasl` of a client, with the properties that Apache's client would find. */
+function kerberosOptions(credentials: Credentials, sources: LoginSources): SaslKerberos {
+  const { systemProperties, defaults } = sources;
+  const flags = propertiesOf(sources.variable('CLIENT_JVMFLAGS') ?? '');
+  const setting = (name: string): string | null =>
+    (systemProperties.get(name) ?? defaults.kerberos.get(name) ?? flags.get(name)) || null;
   const service = setting(KERBEROS_KEYS.serviceName) ?? 'zookeeper';
   const name = setting(KERBEROS_KEYS.serverPrincipal) ?? `${service}/_HOST`;
   const realm = setting(KERBEROS_KEYS.serverRealm);

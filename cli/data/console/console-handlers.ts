@@ -98,7 +98,7 @@ function forwarding(key: string, own: ApiHandler, ports: ConsoleHandlerPorts): A
     const query = new URLSearchParams(request.query);
     if (hasPaths && ports.chroot !== '')
       query.set('path', chroot.toServer((parseQuery('blame', ['path'], query) as NodeQuery).path));
-    const reply = await ports.serverConsole.ask(key, { query, body: request.body });
+    const reply = await ports.serverConsole.ask(key, query, request.body);
     if (reply === null) return own(request);
     const { hidden } = reply as { readonly hidden?: ApiHidden | null };
     const value = {

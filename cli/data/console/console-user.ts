@@ -7,6 +7,7 @@ import type { ApiMe } from '../../../subtree/api/api-types.ts';
 import { MAX_REQUEST_BYTES } from '../../connect/client-tree.ts';
 import { identitiesOf } from '../../connect/session-user.ts';
 import { GIVE_CREDENTIALS } from './api-failure.ts';
+import type { ServerConsole } from './server-console.ts';
 
 export type ConsoleUserParts = {
   /** The servers, as the command line names them. */
@@ -19,8 +20,7 @@ export type ConsoleUserParts = {
   /** Returns the session if it is connected. */
   readonly current: () => OkapiClient | null;
   readonly historyOf: () => Promise<History>;
-  /** Resolves with the reply of a server to `me`; null if it has no such route. */
-  readonly serverMe: () => Promise<ApiMe | null>;
+  readonly serverConsole: Pick<ServerConsole, 'ask'>;
   readonly pause: (ms: number) => Promise<void>;
   readonly clock: Pick<MonotonicClock, 'monotonicMs'>;
 };
@@ -78,12 +78,12 @@ export class ConsoleUser {
   }
 
   async #ask(client: OkapiClient): Promise<void> {
-    const { hasFiles, serverMe } = this.#parts;
+    const { hasFiles, serverConsole } = this.#parts;
     // An old server closes the connection of a client that asks.
     this.#identities.set(client, this.#identities.get(client) ?? identitiesOf(client));
     const identities = await this.#identities.get(client)!;
     const [ofServer, servesHistory] = await Promise.all([
-      serverMe(),
+      serverConsole.ask('GET me') as Promise<ApiMe | null>,
       hasFiles || this.#servesHistory(),
     ]);
     const isAdministrator = hasFiles || (ofServer ?? this.#me).isAdministrator;

@@ -3,7 +3,6 @@ import { type Address, addressText } from '../../../health/address.ts';
 import type { EnsemblePorts } from '../../../health/ensemble-ports.ts';
 import { probeServer } from '../../../health/probe-result.ts';
 import type { MonotonicClock } from '../../../lib/clock.ts';
-import type { ApiRequest } from '../../../server/ops/http/api/api-handler.ts';
 import { ApiError } from '../../../subtree/api/api-error.ts';
 import { API_PREFIX } from '../../../subtree/api/api-query.ts';
 import type { ApiErrorCode, ApiProblem } from '../../../subtree/api/api-types.ts';
@@ -65,7 +64,8 @@ export class ServerConsole {
    */
   async ask(
     key: string,
-    { query, body }: Pick<ApiRequest, 'query' | 'body'>,
+    query: URLSearchParams = new URLSearchParams(),
+    body: unknown = null,
   ): Promise<object | null> {
     const [method = '', name] = key.split(' ');
     const address = await this.#find();

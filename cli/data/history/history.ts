@@ -73,13 +73,12 @@ export const history = defineCommand(TEXT, async (args, context) => {
   const { out, style, time } = context;
   const path = resolvePath(args.path, context);
   const since = momentOption(args, 'since', time);
-  const isJson = args.json;
-  const isScreen = style.isTerminal === true && !isJson && since === null;
+  const isScreen = style.isTerminal === true && !args.json && since === null;
   const limit = args.limit ?? (isScreen ? TERMINAL_ROWS : Number.POSITIVE_INFINITY);
   if (limit === 0) throw new InvocationError('--limit 0: no row would be shown; write 1 or more');
   const { wanted, ...filter } = filterOf(args);
   const isFiltered = wanted !== null || Object.keys(filter).length > 0;
-  const fold = args.fold || (style.isTerminal === true && !isJson && !args.unfold);
+  const fold = args.fold || (style.isTerminal === true && !args.json && !args.unfold);
   const history = await openHistory(args, context);
   const recursive = args.recursive;
   const query = {
@@ -126,7 +125,7 @@ export const history = defineCommand(TEXT, async (args, context) => {
       if (tally.isCut) break;
     }
     for (const row of shown) {
-      if (row.kind === 'gap') printGap(row, isJson, context);
+      if (row.kind === 'gap') printGap(row, args.json, context);
       else {
         const author = found.get(row) ?? (authors.isDenied ? 'hidden' : null);
         printRow(row, author, { path, args }, context);
@@ -146,7 +145,7 @@ export const history = defineCommand(TEXT, async (args, context) => {
   tally.folded += feed.folded;
   if (tally.rows + tally.folded === 0 && !isFiltered && unread.length === 0)
     await checkExists(path, { history, reach, since, omissions }, context);
-  if (isJson) {
+  if (args.json) {
     const { folded, isCut, anonymous } = tally;
     out.json({
       kind: 'end',

@@ -83,7 +83,6 @@ export const diff = defineCommand(TEXT, async (args, outer) => {
     : await openSecondTarget(second.servers, target, args, outer);
   const rightTree = ClientTree.of(await rightTarget.connect());
   const side = { withAcl: !args['ignore-acl'], mayBeAbsent: other === null };
-  const withCounters = args.counters;
   const pairs = pairEntries(walk(leftTree, first, side), walk(rightTree, second, side));
   const visit = new TreeVisit(context);
   let isEmpty = true;
@@ -106,7 +105,7 @@ export const diff = defineCommand(TEXT, async (args, outer) => {
     if ((isOwn && (left === null || right === null)) || (hasKeeper && isSystemPath(entry.path)))
       continue;
     const behind = left && right ? behindParts(left, right) : [];
-    const change = changeOf(left, right, side, withCounters ? behind : []);
+    const change = changeOf(left, right, side, args.counters ? behind : []);
     if (change === null && behind.length > 0) behindCount++;
     if (change === null) continue;
     differs = true;
@@ -114,8 +113,8 @@ export const diff = defineCommand(TEXT, async (args, outer) => {
     else printChange(change, args, context);
   }
   context.progress.end();
-  if (withCounters && hidesCounters) context.out.error(HIDDEN_COUNTERS);
-  if (!withCounters && behindCount > 0) {
+  if (args.counters && hidesCounters) context.out.error(HIDDEN_COUNTERS);
+  if (!args.counters && behindCount > 0) {
     context.out.error(
       `warning: the second subtree has a lower counter or another kind in ${toPlural(behindCount, 'znode')}; if it is a copy, see them with --counters`,
     );

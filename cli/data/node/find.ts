@@ -55,12 +55,11 @@ export const find = defineCommand(TEXT, async (args, context) => {
   const path = subtreePath(args.path, context);
   const isWanted = findFilter(args, time);
   const maxDepth = args.maxdepth ?? undefined;
-  const isJson = args.json;
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
   await visit.each(walkEntries(tree, { path, parts: 'stat', depth: maxDepth }), (entry) => {
     if (!isWanted(entry)) return;
-    if (isJson) out.json(entryJson(entry, time));
+    if (args.json) out.json(entryJson(entry, time));
     else out.line(shownPath(entry.path, style));
   });
   return visit.end();
@@ -78,40 +77,28 @@ function findFilter(
 ): (entry: WalkEntry) => boolean {
   const ofPath: ((path: string) => boolean)[] = [];
   const ofStat: ((stat: NodeStat) => boolean)[] = [];
-  const given = (name: Exclude<keyof typeof args, 'empty'>, add: (text: string) => void): void => {
-    const text = args[name];
-    if (text !== null) add(text);
-  };
-  for (const [name, flags] of [
-    ['name', ''],
-    ['iname', 'i'],
-  ] as const) {
-    given(name, (text) => {
-      const pattern = globPattern(text, flags);
-      ofPath.push((path) => pattern.test(nameOf(path)));
-    });
+  for (const name of ['name', 'iname'] as const) {
+    if (args[name] === null) continue;
+    const pattern = globPattern(args[name], name === 'iname' ? 'i' : '');
+    ofPath.push((path) => pattern.test(nameOf(path)));
   }
-  given('regex', (text) => {
-    const pattern = regularExpression(text, '');
+  if (args.regex !== null) {
+    const pattern = regularExpression(args.regex, '');
     ofPath.push((path) => pattern.test(path));
-  });
-  given('type', (text) => ofStat.push((it) => isEphemeralNode(it) === (text === 'ephemeral')));
-  given('owner', (text) => {
-    const session = parseId(text, `--owner ${text}`, 'session id');
+  }
+  if (args.type !== null) ofStat.push((it) => isEphemeralNode(it) === (args.type === 'ephemeral'));
+  if (args.owner !== null) {
+    const session = parseId(args.owner, `--owner ${args.owner}`, 'session id');
     ofStat.push((it) => equalInt64(it.ephemeralOwner, session));
-  });
-  given('size', (text) => ofStat.push(sizeTest(text)));
+  }
+  if (args.size !== null) ofStat.push(sizeTest(args.size));
   if (args.empty) ofStat.push((it) => it.dataLength === 0 && it.numChildren === 0);
-  for (const [name, sign] of [
-    ['since', 1],
-    ['until', -1],
-  ] as const) {
-    given(name, (text) => {
-      const moment = parseMoment(text, `--${name}`, time, { allowsFuture: name === 'until' });
-      const order = (it: NodeStat): number =>
-        moment.kind === 'time' ? it.mtimeMs - moment.ms : compareInt64(it.mzxid, moment.zxid);
-      ofStat.push((it) => sign * order(it) >= 0);
-    });
+  for (const name of ['since', 'until'] as const) {
+    if (args[name] === null) continue;
+    const moment = parseMoment(args[name], `--${name}`, time, { allowsFuture: name === 'until' });
+    const order = (it: NodeStat): number =>
+      moment.kind === 'time' ? it.mtimeMs - moment.ms : compareInt64(it.mzxid, moment.zxid);
+    ofStat.push((it) => (name === 'since' ? order(it) >= 0 : order(it) <= 0));
   }
   return (entry) =>
     ofPath.every((test) => test(entry.path)) &&

@@ -49,8 +49,7 @@ const TEXT = {
 type Match = { readonly number: number; readonly text: string };
 
 export const grep = defineCommand(TEXT, async (args, context) => {
-  const word = args.pattern;
-  const source = args['fixed-strings'] ? literalPattern(word) : word;
+  const source = args['fixed-strings'] ? literalPattern(args.pattern) : args.pattern;
   const flags = args['ignore-case'] ? 'i' : '';
   const plain = regularExpression(source, flags);
   const pattern = args['word-regexp']
@@ -58,7 +57,6 @@ export const grep = defineCommand(TEXT, async (args, context) => {
     : plain;
   const words = args.path.length > 0 ? args.path : [null];
   const paths = words.map((it) => subtreePath(it, context));
-  const isQuiet = args.quiet;
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
   let hasMatch = false;
@@ -78,10 +76,10 @@ export const grep = defineCommand(TEXT, async (args, context) => {
       if (matches.length === 0) return true;
       hasMatch = true;
       const isBinary = !isUtf8(data) || data.includes(0);
-      if (!isQuiet) print({ path: entry.path, matches, isBinary, pattern }, args, context);
-      return !isQuiet;
+      if (!args.quiet) print({ path: entry.path, matches, isBinary, pattern }, args, context);
+      return !args.quiet;
     });
-    if (hasMatch && isQuiet) return Exit.FINE;
+    if (hasMatch && args.quiet) return Exit.FINE;
   }
   return visit.end() === Exit.FINE && hasMatch && !isPartial ? Exit.FINE : Exit.FOUND_PROBLEM;
 });
@@ -108,15 +106,14 @@ function print(
   args: Arguments<typeof TEXT>,
   { out, style }: Context,
 ): void {
-  const isJson = args.json;
   const shown = paint(shownPath(path, style), 'cyan', style);
-  if (args['files-with-matches']) out.line(isJson ? JSON.stringify({ path }) : shown);
+  if (args['files-with-matches']) out.line(args.json ? JSON.stringify({ path }) : shown);
   else if (isBinary) {
-    out.line(isJson ? JSON.stringify({ path, binary: true }) : `${shown}: binary data matches`);
+    out.line(args.json ? JSON.stringify({ path, binary: true }) : `${shown}: binary data matches`);
   } else {
     for (const { number, text } of matches) {
       const prefix = args['line-number'] ? `${shown}:${number}:` : `${shown}:`;
-      if (isJson) out.json({ path, line: number, text });
+      if (args.json) out.json({ path, line: number, text });
       else if (style.isTerminal !== true) out.line(prefix + text);
       else out.line(prefix + excerpt(text, pattern, style.width - textWidth(prefix), style));
     }

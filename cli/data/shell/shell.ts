@@ -319,10 +319,8 @@ function overview(entries: readonly CommandEntry[]): string {
 }
 
 /**
- * What the prompt refuses or asks about, where zkCli goes on in silence. Scripts skip this.
- *
- * Refuses a line of which zkCli would drop a word or a part of an ACL, or whose ACL matches no
- * login. No message repeats a word, which can be a password.
+ * Refuses a line at the prompt of which zkCli would drop a word or a part of an ACL, or whose ACL
+ * matches no login. No message repeats a word, which can be a password.
  *
  * @throws InvocationError; ZkCliError for invalid options
  */

@@ -37,9 +37,7 @@ const TEXT = {
 
 export const acl = defineCommand(TEXT, async (args, context) => {
   const tops = args.path.map((word) => resolvePath(word, context));
-  const text = args.set;
-  const wanted = text === null ? null : parseAcl(text);
-  const isRecursive = args.recursive;
+  const wanted = args.set === null ? null : parseAcl(args.set);
   const target = await context.openTarget(args);
   const client = await target.connect();
   if (wanted !== null && context.canAsk() && !args.yes) {
@@ -52,11 +50,11 @@ export const acl = defineCommand(TEXT, async (args, context) => {
   const print = (path: string, entries: readonly ACL[] | null): void => {
     const acl = aclText(entries);
     if (args.json) context.out.json({ path, acl });
-    else context.out.line(tops.length === 1 && !isRecursive ? acl : `${lineText(path)} ${acl}`);
+    else context.out.line(tops.length === 1 && !args.recursive ? acl : `${lineText(path)} ${acl}`);
   };
   let exit: Exit = Exit.FINE;
   for (const top of tops) {
-    if (!isRecursive) {
+    if (!args.recursive) {
       if (wanted === null) print(top, (await client.getACL(top)).acl);
       else await client.setACL(top, wanted);
       continue;

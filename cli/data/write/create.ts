@@ -43,11 +43,11 @@ const TEXT = {
 } as const satisfies Declaration;
 
 export const create = defineCommand(TEXT, async (args, context) => {
-  const word = args.path;
   const isSequential = args.sequential;
-  const resolved = resolvePath(word, context);
+  const resolved = resolvePath(args.path, context);
   // The number of a sequential znode can be its whole name.
-  const path = isSequential && word.endsWith('/') && resolved !== '/' ? `${resolved}/` : resolved;
+  const path =
+    isSequential && args.path.endsWith('/') && resolved !== '/' ? `${resolved}/` : resolved;
   if (path === '/' && !isSequential) throw new InvocationError('/ exists on every server');
   const stated = args.acl === null ? null : parseAcl(args.acl);
   const data = args.data === null ? null : await valueOperand(args.data, context);
@@ -56,15 +56,14 @@ export const create = defineCommand(TEXT, async (args, context) => {
   // The server of the session may not have the latest ACL of the parent yet.
   if (stated === null) await tree.sync();
   const aclOf = async (it: string): Promise<readonly ACL[]> => stated ?? inheritedAcl(tree, it);
-  const hasParents = args.parents;
-  if (hasParents) {
+  if (args.parents) {
     const rest = isSequential ? [] : [{ path, data: data && asBuffer(data) }];
     await createParents(tree, path, aclOf, rest);
   }
   const mode = isSequential ? CreateMode.PERSISTENT_SEQUENTIAL : CreateMode.PERSISTENT;
   let created = path;
   try {
-    if (isSequential || !hasParents)
+    if (isSequential || !args.parents)
       created = await client.create(path, data, { mode, acl: await aclOf(path) });
   } catch (error) {
     const isOfParent = error instanceof ApiError && error.problem.code === 'NO_NODE';

@@ -24,7 +24,7 @@ export async function listSubtree(
   client: OkapiClient,
   top: string,
   { progress }: Pick<Environment, 'progress'>,
-  unreadable: 'list' | 'fail' = 'list',
+  unreadable: 'list' | 'fail',
 ): Promise<{ readonly paths: string[]; readonly ephemeralCount: number }> {
   let ephemeralCount = 0;
   const paths: string[] = [];

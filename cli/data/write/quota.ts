@@ -225,7 +225,7 @@ async function remove(args: Arguments<typeof QUOTA_DELETE_TEXT>, context: Contex
 }
 
 async function connectToRoot(
-  args: TargetArguments & JsonArguments,
+  args: TargetArguments,
   context: Context,
 ): Promise<{ readonly client: OkapiClient; readonly target: Target }> {
   const target = await context.openTarget(args);
@@ -261,7 +261,7 @@ async function changeLimits(
 async function print(
   client: OkapiClient,
   paths: readonly string[],
-  args: TargetArguments & JsonArguments,
+  args: JsonArguments,
   { out }: Context,
 ): Promise<LimitKind | null> {
   let kind: LimitKind | null = null;

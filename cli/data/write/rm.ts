@@ -71,8 +71,7 @@ type Subtree = { readonly top: string; readonly paths: readonly string[] };
 async function run(name: 'rm' | 'delete', args: Args, context: Context): Promise<Exit> {
   const isQuiet = name === 'delete';
   const tops = [...new Set(args.path.map((word) => resolvePath(word, context)))];
-  const isRecursive = args.recursive;
-  if (tops.includes('/') && (isQuiet || !isRecursive)) {
+  if (tops.includes('/') && (isQuiet || !args.recursive)) {
     throw new InvocationError('/ cannot be deleted; rm -r / deletes its descendants');
   }
   const target = await context.openTarget(args);
@@ -91,7 +90,7 @@ async function run(name: 'rm' | 'delete', args: Args, context: Context): Promise
     if (isQuiet || !isZkError(error, ErrorCode.NOTEMPTY)) throw error;
     throw new CommandError(`${error.message}; rm -r deletes them, too`);
   };
-  if (!isRecursive) {
+  if (!args.recursive) {
     for (const path of tops) {
       const result = await client.delete(path, args.version ?? -1).catch(unlessMissing);
       const deleted = result === null ? 0 : 1;

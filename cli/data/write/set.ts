@@ -22,11 +22,10 @@ const TEXT = {
 
 export const set = defineCommand(TEXT, async (args, context) => {
   const path = resolvePath(args.path, context);
-  const version = args.version ?? -1;
   const data = await valueOperand(args.data, context);
   const client = await connect(args, context);
   const old = context.canAsk() ? await dataIfReadable(client, path) : null;
-  const stat = await client.setData(path, data, version);
+  const stat = await client.setData(path, data, args.version ?? -1);
   // A question would stop the scripts that people start on a terminal.
   if (breaksJson(old, data)) context.out.error(`warning: stored, but ${BROKEN_JSON}`);
   if (args.json) context.out.json({ path, ...statJson(stat, context.time) });

@@ -94,16 +94,13 @@ export class ConsoleOutput implements Output {
 
   async #drain(): Promise<void> {
     const { stdout } = this.#ports;
+    const events = ['drain', 'close', 'error'];
     await new Promise<void>((resolve) => {
-      const onDrain = (): void => {
-        stdout.off('drain', onDrain);
-        stdout.off('close', onDrain);
-        stdout.off('error', onDrain);
+      const onEvent = (): void => {
+        for (const event of events) stdout.off(event, onEvent);
         resolve();
       };
-      stdout.on('drain', onDrain);
-      stdout.on('close', onDrain);
-      stdout.on('error', onDrain);
+      for (const event of events) stdout.on(event, onEvent);
     });
   }
 

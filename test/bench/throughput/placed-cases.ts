@@ -11,14 +11,14 @@ type PlacedGroup = LoadGroup & {
 };
 
 /** A case whose clients are on members with certain roles. */
-export type PlacedCase = Pick<BenchCase, 'name' | 'summary'> & {
+export type PlacedCase = Pick<BenchCase, 'name'> & {
   readonly kind: 'requests';
   readonly groups: readonly PlacedGroup[];
   readonly isPlaced: true;
 };
 
 function placed(name: string, groups: readonly PlacedGroup[]): PlacedCase {
-  return { name, summary: name, kind: 'requests', groups, isPlaced: true };
+  return { name, kind: 'requests', groups, isPlaced: true };
 }
 
 function writer(row: string): PlacedGroup {

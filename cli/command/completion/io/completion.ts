@@ -18,8 +18,7 @@ const TEXT = {
   ],
 } as const satisfies Declaration;
 
-export const completion = defineCommand(TEXT, async (args, { out }) => {
-  const shell = args.shell;
+export const completion = defineCommand(TEXT, async ({ shell }, { out }) => {
   if (!SHELLS.includes(shell)) {
     throw new InvocationError(`${shell} is not supported; write one of ${SHELLS.join(', ')}`);
   }

@@ -61,10 +61,7 @@ export async function readOverHttp<T>(
     connect: () => sockets.open(endpoint!),
     method,
     path,
-    headers: {
-      ...(body === null ? {} : { 'content-type': 'application/json' }),
-      ...headers,
-    },
+    headers: { ...(body !== null && { 'content-type': 'application/json' }), ...headers },
     authorize: credentials.authorize,
     body,
     silenceMs: timeoutMs ?? (method === 'POST' ? ACTION_TIMEOUT_MS : QUESTION_TIMEOUT_MS),

@@ -30,7 +30,7 @@ export async function loadClientConfiguration(
     for (const { message } of warnings) printError(`warning: ${message}`);
     if (settings === null) return { ...PLAIN_ACCESS, defaults };
     onSettings(settings);
-    const checks = checksNames ? {} : { checkServerIdentity: acceptAnyName };
+    const checks = checksNames ? {} : { checkServerIdentity: () => undefined };
     let access = await secureAccess(settings, checks);
     const renewed = async (): Promise<ServerAccess> => {
       access = await secureAccess(settings, checks).catch(() => access);
@@ -42,5 +42,3 @@ export async function loadClientConfiguration(
     throw new InvocationError(`the client configuration cannot be used:\n${reason}`);
   }
 }
-
-function acceptAnyName(): undefined {}

@@ -1,3 +1,4 @@
+import { type Endpoint } from '../../../../client/connect-string.ts';
 import { addressText } from '../../../../health/address.ts';
 import { type MemberSettings, parseMemberSettings } from '../../../../health/member-report.ts';
 import type { SrvrAnswer } from '../../../../health/srvr-answer.ts';
@@ -41,10 +42,7 @@ export async function askSettingsAt(
   return asked().then(parseMemberSettings, () => null);
 }
 
-export function addressOf({ host, port }: ClientEndpoint): {
-  readonly host: string;
-  readonly port: number;
-} {
+export function addressOf({ host, port }: ClientEndpoint): Endpoint {
   return { host: host ?? LOCAL_HOST, port };
 }
 

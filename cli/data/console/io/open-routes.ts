@@ -11,7 +11,6 @@ import type {
 import type { Clock } from '../../../../server/ports.ts';
 import { toHex } from '../../../../subtree/api/api-json.ts';
 import { REQUEST_HEADER, TICKET_HEADER } from '../../../../subtree/api/api-query.ts';
-import type { ApiMe } from '../../../../subtree/api/api-types.ts';
 import { type Context, DEFAULT_SERVER } from '../../../command/context.ts';
 import { ClientTree } from '../../../connect/client-tree.ts';
 import { askOverHttp } from '../../../connect/http/io/http-client.ts';
@@ -124,11 +123,7 @@ export async function openRoutes(
     hasFiles,
     current,
     historyOf,
-    serverMe: async () =>
-      (await serverConsole.ask('GET me', {
-        query: new URLSearchParams(),
-        body: null,
-      })) as ApiMe | null,
+    serverConsole,
     pause: context.pause,
     clock,
   });

@@ -143,8 +143,7 @@ export const lock = defineCommand(TEXT, async (args, context) => {
   if (conflictCode > 255) {
     throw new InvocationError(`--conflict-exit-code ${conflictCode}: expected 0 to 255`);
   }
-  const aclOption = args.acl;
-  const stated = aclOption === null ? null : parseAcl(aclOption);
+  const stated = args.acl === null ? null : parseAcl(args.acl);
   const lockDelayMs = durationOption(args, 'lock-delay', 0);
   const sessionTimeoutMs = durationOption(args, 'session-timeout', 1);
   const session = { reopenSession: timeoutMs !== 0, ...(sessionTimeoutMs && { sessionTimeoutMs }) };

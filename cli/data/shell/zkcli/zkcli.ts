@@ -37,7 +37,7 @@ export const ZKCLI_USAGES: ReadonlyMap<string, string> = new Map(
 const NOT_FOUND_EXIT_CODE = 127;
 
 /** Names of the states in Apache's `WatchedEvent`. */
-export const KEEPER_STATES: Readonly<Record<string, string>> = {
+const KEEPER_STATES: Readonly<Record<string, string>> = {
   connected: 'SyncConnected',
   connectedReadOnly: 'ConnectedReadOnly',
   disconnected: 'Disconnected',

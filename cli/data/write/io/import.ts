@@ -51,8 +51,7 @@ export const importNodes = defineCommand(TEXT, async (args, context) => {
   if (file === null && context.canAsk()) {
     throw new InvocationError('the file is missing; name it, or pipe an export into this command');
   }
-  const word = args.path;
-  const place = word === null ? null : resolvePath(word, context);
+  const place = args.path === null ? null : resolvePath(args.path, context);
   const problem = validatePath(place ?? '/');
   if (problem !== null) throw new InvocationError(`${lineText(place!)} is not a path: ${problem}`);
   const name = file === null || file === '-' ? 'standard input' : lineText(file);

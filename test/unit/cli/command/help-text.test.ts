@@ -63,7 +63,7 @@ test('the help on a terminal is one screen, and its topics list all commands', a
   const text = (await Promise.all(topics.map((topic) => helpOf(`help ${topic}`)))).join('\n');
   for (const { name } of COMMANDS) assert.match(text, new RegExp(`^  ${name} `, 'm'));
   const names = COMMANDS.flatMap(({ name, aliases = [] }) => [name, ...aliases]);
-  for (const name of COMMAND_TABLE.overview!.flatMap(([it]) => it))
+  for (const name of COMMAND_TABLE.overview.flatMap(([it]) => it))
     assert.ok(names.includes(name) || names.includes(`${name} list`), name);
   for (const name of ['backup', 'restore', 'member', 'secure']) {
     assert.match(first, new RegExp(`^  (\\w+, )*${name}[ ,]`, 'm'));

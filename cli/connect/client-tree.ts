@@ -32,8 +32,7 @@ import type {
 import { isOfLength } from '../../subtree/write/multis.ts';
 import { lengthWords, RefusedWrite } from '../../subtree/write/write-refusal.ts';
 import type { StatePorts } from './fetch-state.ts';
-import type { SessionLogin } from './session-user.ts';
-import { askPermission, sessionUser } from './session-user.ts';
+import { askPermission, type SessionLogin, sessionUser } from './session-user.ts';
 
 export type ClientTreePorts = {
   /** Resolves with the session for reads. */

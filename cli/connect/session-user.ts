@@ -1,6 +1,5 @@
 import { digestId } from '../../client/digest-id.ts';
-import type { MultiOp } from '../../client/multi.ts';
-import { MultiError } from '../../client/multi.ts';
+import { MultiError, type MultiOp } from '../../client/multi.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { childPath } from '../../lib/text/znode-path.ts';

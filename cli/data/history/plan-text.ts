@@ -1,16 +1,13 @@
 /** The plan of an undo, for people and as JSON. */
 
-import type { Reason } from '../../../history/undo/plan-words.ts';
-import { REASONS } from '../../../history/undo/plan-words.ts';
-import type { UndoPlan } from '../../../history/undo/undo-plan.ts';
-import { namedActions } from '../../../history/undo/undo-plan.ts';
-import type { ActionKind } from '../../../history/undo/verdict.ts';
-import { kindOf } from '../../../history/undo/verdict.ts';
+import { REASONS, type Reason } from '../../../history/undo/plan-words.ts';
+import { namedActions, type UndoPlan } from '../../../history/undo/undo-plan.ts';
+import { type ActionKind, kindOf } from '../../../history/undo/verdict.ts';
 import { asBuffer } from '../../../lib/as-buffer.ts';
 import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { toApiAcl, toApiData } from '../../../subtree/api/api-json.ts';
-import type { Counters } from '../../../subtree/tree/counters.ts';
 import {
+  type Counters,
   countersOf,
   lowerCounters,
   NO_COUNTERS,

@@ -1,16 +1,13 @@
 /** Prints the plan of `okapi undo`, and the commands that it names. */
 
 import { AuthorFinder } from '../../../history/reader/author-finder.ts';
-import type { History } from '../../../history/reader/history.ts';
-import { addToHex, compareHex } from '../../../history/reader/history.ts';
+import { addToHex, compareHex, type History } from '../../../history/reader/history.ts';
 import { pointText, reachText } from '../../../history/reader/reach-text.ts';
 import type { FoundRow } from '../../../history/reader/whole-rows.ts';
 import type { CheckedUndo, Missing } from '../../../history/undo/checked-undo.ts';
-import type { Judged } from '../../../history/undo/judge-tree.ts';
-import { judgeTree } from '../../../history/undo/judge-tree.ts';
+import { type Judged, judgeTree } from '../../../history/undo/judge-tree.ts';
 import { caveats, MAY_BE_CUT, mayBeCut } from '../../../history/undo/plan-words.ts';
-import type { OfRow, Planned } from '../../../history/undo/undo-goals.ts';
-import { wholeTarget } from '../../../history/undo/undo-goals.ts';
+import { type OfRow, type Planned, wholeTarget } from '../../../history/undo/undo-goals.ts';
 import { isAtomic } from '../../../history/undo/undo-plan.ts';
 import { countOthers } from '../../../history/undo/undo-row.ts';
 import { STOP_APPLICATION } from '../../../lib/text/partial-tree.ts';
@@ -24,8 +21,7 @@ import { pathText } from '../../output/value-text.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
 import { deleterLines, missingLines } from './missing-text.ts';
 import { actionJson, actionLines, changeLines, findingLine, findingLines } from './plan-text.ts';
-import type { TextPorts } from './row-text.ts';
-import { headLines, safePath, wrapped } from './row-text.ts';
+import { headLines, safePath, type TextPorts, wrapped } from './row-text.ts';
 import { rowCommand, type UndoArguments, wholeCommand, widerCommand } from './undo-commands.ts';
 import type { TARGET_OPTIONS } from './undo-target.ts';
 

@@ -18,8 +18,7 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Finding } from '../../../subtree/tree/findings.ts';
 import { isConflict } from '../../../subtree/write/write-refusal.ts';
 import { type Declaration, defineCommand } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
-import { DEFAULT_SERVER } from '../../command/context.ts';
+import { type Context, DEFAULT_SERVER } from '../../command/context.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { partialExit, requireConsent, YES_OPTION } from '../../command/question.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
@@ -37,11 +36,12 @@ import {
 } from '../write/copy-command.ts';
 import { hasHistory } from '../write/repeated-command.ts';
 import { countsText } from './plan-text.ts';
-import type { Printed, Proposal } from './print-plan.ts';
 import {
   lacksZnodes,
   missingCommand,
   missingJson,
+  type Printed,
+  type Proposal,
   printPlan,
   printPlanJson,
   repetition,

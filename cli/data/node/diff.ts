@@ -16,8 +16,7 @@ import { aclText, dataJson } from '../../output/value-text.ts';
 import { paint, shownPath } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
 import { pairEntries } from './pair-entries.ts';
-import type { TreeNode, WalkEntry } from './read-tree.ts';
-import { walkEntries } from './read-tree.ts';
+import { type TreeNode, type WalkEntry, walkEntries } from './read-tree.ts';
 import {
   hasSecondTarget,
   openSecondTarget,

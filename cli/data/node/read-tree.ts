@@ -1,7 +1,6 @@
 /** Reads of a present or past tree, with the values and errors that commands print. */
 
-import type { NodeStat } from '../../../client/node-stat.ts';
-import { toNodeStat } from '../../../client/node-stat.ts';
+import { type NodeStat, toNodeStat } from '../../../client/node-stat.ts';
 import { ZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
@@ -14,8 +13,7 @@ import type {
   Walked,
   WalkQuery,
 } from '../../../subtree/tree/tree-port.ts';
-import type { TreeRequest } from '../../../subtree/tree/tree-walk.ts';
-import { walkIfPresent } from '../../../subtree/tree/tree-walk.ts';
+import { type TreeRequest, walkIfPresent } from '../../../subtree/tree/tree-walk.ts';
 
 export type TreeNode = {
   readonly path: string;

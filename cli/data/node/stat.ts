@@ -10,8 +10,7 @@ import { fittedTable } from '../../output/fitted-table.ts';
 import { aclText } from '../../output/value-text.ts';
 import { shownPath } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
-import type { TreeNode } from './read-tree.ts';
-import { readNode } from './read-tree.ts';
+import { readNode, type TreeNode } from './read-tree.ts';
 import { statJson } from './stat-text.ts';
 
 const TEXT = {

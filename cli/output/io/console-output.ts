@@ -1,7 +1,6 @@
 import type { Writable } from 'node:stream';
 import { withSourceFrames } from '../../../lib/io/source-frames.ts';
-import type { Output } from '../output.ts';
-import { OutputClosedError } from '../output.ts';
+import { type Output, OutputClosedError } from '../output.ts';
 import { visibleData, visiblePaintedText, visibleText } from '../visible-text.ts';
 
 export type ConsoleOutputPorts = {

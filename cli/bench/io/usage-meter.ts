@@ -4,7 +4,7 @@ import { cpuTimeMs } from '../../../lib/cpu-time.ts';
 import { hasCode, unlessThrown } from '../../../lib/error-code.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { ServerProcess } from '../../io/server-process.ts';
-import { type Sample } from '../figures.ts';
+import type { Sample } from '../figures.ts';
 import type { TimeWindow } from '../measurement.ts';
 import {
   type ThreadTimes,

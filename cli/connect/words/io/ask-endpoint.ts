@@ -1,4 +1,4 @@
-import { type Endpoint } from '../../../../client/connect-string.ts';
+import type { Endpoint } from '../../../../client/connect-string.ts';
 import { addressText } from '../../../../health/address.ts';
 import { type MemberSettings, parseMemberSettings } from '../../../../health/member-report.ts';
 import type { SrvrAnswer } from '../../../../health/srvr-answer.ts';

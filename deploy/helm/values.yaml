@@ -1,4 +1,4 @@
-# docs/helm.md describes common tasks, and the names that other charts use for these values.
+# docs/helm.md describes common tasks; docs/reference/helm-values.md has the names of other charts.
 
 # For `condition: okapi.enabled` in a chart that depends on this one.
 enabled: true

@@ -38,8 +38,8 @@ const TEXT = {
     'Shows when a znode was changed, by whom, and how, newest first. Each row is one action, ' +
     'such as a multi or a recursive delete. On a terminal, repeated changes are folded into one ' +
     'row. The last line shows how far back the logs reach.\n\n' +
-    'Old values need READ permission, both then and now. Authors, and changes older than ' +
-    'history.retainHours, are shown only to an administrator, or with --from.',
+    'Old values are shown to an administrator, or to a user that their ACL has named. Authors, and ' +
+    'changes older than history.retainHours, are shown only to an administrator, or with --from.',
   operands: { path: PATH_OPERAND },
   options: {
     recursive: { short: 'rR', describe: 'include descendants' },

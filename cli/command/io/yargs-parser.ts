@@ -59,7 +59,8 @@ export function parseArguments<Args>(
   // With this option, yargs would print completions and validate nothing.
   const request = given.find((word) => /^--?get-yargs-completions(=|$)/.test(word));
   if (request !== undefined) throw unknownOption(request, text);
-  const words = given.flatMap((word) => longForms(word, given, text));
+  const spelt = given.flatMap((word) => withoutGroup(word, text));
+  const words = spelt.map((word) => flagOf(word, spelt, text) ?? word);
   // An unknown option can have taken an operand as its value, so it is reported first.
   const parser = newParser().middleware((it) => checkWords(it, given, text), true);
   const {
@@ -67,6 +68,9 @@ export function parseArguments<Args>(
     '--': after = [],
     ...options
   } = defineOptions(parser, text.options).parseSync([...words, ...line.slice(end)]);
+  for (const [at, word] of words.entries()) {
+    if (word !== spelt[at] && spelt[at]!.endsWith('=false')) delete options[word.slice(2)];
+  }
   // Positionals of yargs would be read again as options, and would miss those after `--`.
   const operands = [...before, ...(after as string[])].map(String);
   for (const option of text.options) {
@@ -86,20 +90,22 @@ export function parseArguments<Args>(
   return toArguments(text, operands, options, systemProperties) as Args;
 }
 
+/** Spells out `-lR` and `-szk1:2181`, which yargs cannot read beside zkCli's `-server`. */
+function withoutGroup(word: string, text: CommandText): readonly string[] {
+  const isName = text.options.some(({ name }) => name.length > 1 && word.startsWith(`-${name}`));
+  return (/^-[^-][^=]/.test(word) && !isName && groupOf(word.slice(1), text)) || [word];
+}
+
 /**
- * Spells out the forms that yargs cannot read beside zkCli's `-server`: a group as in `-lR`, an
- * attached value as in `-szk1:2181`, and `--force=true` or `--force=false`.
+ * Returns `--force` for `--force=true` and `--force=false`. Null for other words, and if the flag
+ * is given again, perhaps with the opposite value; yargs then refuses the word.
  */
-function longForms(word: string, words: readonly string[], text: CommandText): readonly string[] {
-  const [name = '', value] = word.split(/=(.*)/s);
-  const isName = name.length <= 2 || text.options.some((it) => name === `-${it.name}`);
-  if (/^-[^-]/.test(word) && !isName) return groupOf(word.slice(1), text) ?? [word];
+function flagOf(word: string, words: readonly string[], text: CommandText): string | null {
+  const [, name = ''] = /^([^=]+)=(?:true|false)$/.exec(word) ?? [];
   const option = optionOf(name, text);
-  if (!option || option.value !== undefined || (value !== 'true' && value !== 'false'))
-    return [word];
-  // yargs refuses the word if the flag is given again, perhaps with the opposite value.
-  if (words.filter((it) => optionOf(it.split('=')[0]!, text) === option).length > 1) return [word];
-  return value === 'true' ? [name] : [];
+  if (option === undefined || option.value !== undefined) return null;
+  const count = words.filter((it) => optionOf(it.split('=')[0]!, text) === option).length;
+  return count === 1 ? `--${option.name}` : null;
 }
 
 /** Returns the options of a group of letters; null if it is none. */

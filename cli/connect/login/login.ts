@@ -137,10 +137,10 @@ async function readAuth(source: Secret, ports: LoginPorts): Promise<Identity> {
   const prompt = source.origin === '--auth' ? `Password of ${id}: ` : 'Password: ';
   const password = lacksPassword ? await ports.askPassword(prompt) : null;
   if (password !== null) return { scheme, id: `${id}:${password}` };
-  // The scheme digest accepts an id without a colon.
-  if (scheme === 'sasl' && id.indexOf(':') < 1) {
+  // The scheme digest accepts an id without a colon, but after --auth that is a user's name.
+  if ((scheme === 'sasl' && id.indexOf(':') < 1) || (lacksPassword && source.origin === '--auth')) {
     throw new InvocationError(
-      `${where} sasl needs a user and a password; write sasl:user:password to a file, and name it with --auth-file`,
+      `${where} ${scheme} needs a user and a password; write ${scheme}:user:password to a file, and name it with --auth-file`,
     );
   }
   return { scheme, id };

@@ -63,7 +63,7 @@ test('options have precedence over variables, and variables over the file', asyn
     [{ file, options: { auth: 'sasl:a:b' } }, undefined, 'Bearer of-file'],
     [{ options: { auth: 'digest:bob' }, typed: 'x:y' }, 'bob:x:y', 'digest bob:x:y'],
     [{ options: { auth: 'digest:bob:' }, typed: 'x' }, 'bob:', 'digest bob:'],
-    [{ options: { auth: 'digest:bob' } }, 'bob', 'digest bob'],
+    [{ variables: { OKAPI_AUTH: 'digest:bob' } }, 'bob', 'digest bob'],
     [{ options: { auth: 'ip:any' }, typed: 'x' }, 'any', 'ip any'],
     [{ options: { auth: 'digest:a:€' } }, 'a:€', 'Basic YTrigqw='],
   ];
@@ -71,6 +71,12 @@ test('options have precedence over variables, and variables over the file', asyn
     const found = await login(given);
     assert.deepEqual([found.identity?.id, await found.authorization()], [id, header]);
   }
+});
+
+test('--auth with only a user is refused if there is no terminal for the password', async () => {
+  await assert.rejects(login({ options: { auth: 'digest:bob' } }), {
+    message: /^--auth digest needs a user and a password; .* --auth-file/,
+  });
 });
 
 test('the user for SASL comes from auth or from a JAAS file', async () => {

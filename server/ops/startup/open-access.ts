@@ -32,6 +32,7 @@ const ADDRESS_PAIRS = [
 ] as const;
 /** Stands for probes, metrics, and the words and commands that show no clients, paths or settings. */
 const STATUS = 'status';
+const REPLICATION = 'all data, writes';
 
 /**
  * Returns in one line what a server offers to clients without a password, certificate or token, as
@@ -79,8 +80,13 @@ function openPorts(config: Config, tree: AclSource | null): OpenPort[] {
 function clientPorts(config: Config, tree: AclSource | null): OpenPort[] {
   const { clientPort, clientPortAddress, secureClient, clientTls } = config;
   const isListed = (word: string): boolean => config.fourLetterWords.has(word);
-  const words = wordsAllowed('if listed').filter(isListed);
-  const wordsText = words.length === wordsAllowed('if listed').length ? '*' : words.join(' ');
+  // If a whitelist names them, `stat` lists the clients, and `mntr` has names of znodes.
+  const detailed = [
+    ...(config.hasWordWhitelist ? ['stat', 'mntr'] : []),
+    ...wordsAllowed('if listed'),
+  ];
+  const words = detailed.filter(isListed);
+  const wordsText = words.length === detailed.length ? '*' : words.join(' ');
   const offers = (listener: HttpListenerKind): string[] => [
     ...sessionOffers(config, tree),
     ...(wordsAllowed('by default').some(isListed) ? [STATUS] : []),
@@ -161,11 +167,11 @@ function peerPorts(config: Config): OpenPort[] {
   const needsCertificate = tls?.clientAuth === 'need' && !tls.acceptsPlainText;
   if (config.ensemble === null || needsCertificate || sasl?.isRequired === true) return [];
   if (ownLineOf(config) === null)
-    return [{ port: null, host: null, offers: ['votes', 'all data'] }];
+    return [{ port: null, host: null, offers: ['votes', REPLICATION] }];
   return listeningEndpointsOf(config).flatMap(({ role, host, port }) =>
     role === 'clients'
       ? []
-      : [{ port, host, offers: [role === 'elections' ? 'votes' : 'all data'] }],
+      : [{ port, host, offers: [role === 'elections' ? 'votes' : REPLICATION] }],
   );
 }
 

@@ -54,6 +54,7 @@ const CASES: readonly (readonly [when: string, lines: string[], has: RegExp, lac
   ['digest is required', [...PLAIN, ...required('digest')], /with any digest password, all rights/],
   ['ip is required', [...PLAIN, ...required('ip')], /\(sessions, /],
   ['ACLs are skipped', [...PLAIN, 'skipACL=yes'], /all znodes because of skipACL/],
+  ['stat is listed', [...PLAIN, '4lw.commands.whitelist=ruok,stat,mntr'], /words stat mntr\)$/],
   ['all words are allowed', [...PLAIN, '4lw.commands.whitelist=*'], /words \*/],
   [
     'HTTP is anonymous',
@@ -85,7 +86,11 @@ const CASES: readonly (readonly [when: string, lines: string[], has: RegExp, lac
   ],
   ['the AdminServer runs', [...TLS, 'admin.serverPort=8080'], /^port 8080 \(status\)$/],
   ['metrics have a port', [...TLS, 'metricsProvider.httpPort=7000'], /^port 7000 \(status\)$/],
-  ['peers are open', [...TLS, ...members('zk')], /^port 3888 \(votes\), port 2888 \(all data\)$/],
+  [
+    'peers are open',
+    [...TLS, ...members('zk')],
+    /^port 3888 \(votes\), port 2888 \(all data, writes\)$/,
+  ],
   ['peers are local', [...TLS, ...members('127.0.0.1')], /^on this machine only: port 3888/],
   [
     'local peers listen everywhere',

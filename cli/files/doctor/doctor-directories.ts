@@ -119,7 +119,10 @@ export async function examineRunning(
 async function serverAtPort(source: DataSource, ports: DiskPorts): Promise<string | null> {
   const place = await clientAddressOf(source, ports);
   if (place === null) return null;
-  const state = stateOf(await ports.machine.askServer(place));
+  const answer = await ports.machine.askServer(place);
+  // An Okapi server with this data would hold its lock, so the port is in use for a start.
+  if (answer.kind === 'serving' && answer.facts.isOkapi === true) return null;
+  const state = stateOf(answer);
   if (state === null) return null;
   return `a server answers at ${place.host}:${place.port} (${state}): Apache ZooKeeper, or one with other data`;
 }

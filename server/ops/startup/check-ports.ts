@@ -89,7 +89,7 @@ function remedyOf(
       : `set another port in the line ${key} on all servers`;
   switch (problem) {
     case 'in use':
-      return `stop that process, or ${another}`;
+      return `${role === 'clients' ? '' : 'check myid, '}stop that process, or ${another}`;
     case 'not permitted':
       return `${another}, at least 1024; or permit it (CAP_NET_BIND_SERVICE)`;
     case 'not here':

@@ -1,4 +1,5 @@
 import { rm } from 'node:fs/promises';
+import { dirname, isAbsolute, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { PidFile, type ServerPaths } from './pid-file.ts';
 import { lookUpProcess } from './process-lookup.ts';
@@ -24,6 +25,12 @@ async function stop(place: ServerPaths, line: StepLine): Promise<number> {
   if (state.kind === 'unknown') return line.fail('FAILED', state.why);
   if (state.kind !== 'running') {
     const other = await pidFile.lockHolder();
+    const folder = other === null ? await folderOfStart(place) : null;
+    if (folder !== null)
+      return line.fail(
+        'FAILED',
+        `dataDir is relative, and the server runs in ${folder}; run this there.`,
+      );
     const why = state.kind === 'missing' ? `could not find file ${pidFile.path}` : `${state.why}`;
     line.end(`no zookeeper to stop (${why})`);
     if (state.kind === 'stale') await rm(pidFile.path, { force: true });
@@ -54,4 +61,20 @@ async function stop(place: ServerPaths, line: StepLine): Promise<number> {
   await pidFile.remove(pid);
   line.end('STOPPED');
   return 0;
+}
+
+/** Finds a server with this zoo.cfg that was started beside it, or in the directory above. */
+async function folderOfStart(place: ServerPaths): Promise<string | null> {
+  if (isAbsolute(place.dataDir)) return null;
+  const beside = dirname(resolve(place.configFile));
+  for (const folder of [beside, dirname(beside)]) {
+    const [dataDir, dataLogDir] = [
+      resolve(folder, place.dataDir),
+      resolve(folder, place.dataLogDir),
+    ];
+    const pid = await new PidFile({ ...place, dataDir, dataLogDir }).lockHolder();
+    if (pid !== null && (await lookUpProcess(pid, place.configFile)).kind === 'server')
+      return folder;
+  }
+  return null;
 }

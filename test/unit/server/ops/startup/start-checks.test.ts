@@ -342,7 +342,7 @@ const NETWORK: readonly Case[] = [
     network: { ...HERE, ports: { 2181: 'in use', 2888: 'in use', 3888: 'in use', 2191: 'in use' } },
     says: [
       /^!error ports: port 2181 for clients \(clientPort\) is in use by another process; stop that process, or set another clientPort$/,
-      /^!~error ports: port 3888 at 10\.0\.0\.1 for elections \(server\.1\) is in use .*; stop that process, or set another port/,
+      /^!~error ports: port 3888 at 10\.0\.0\.1 for elections \(server\.1\) is in use .*; check myid, stop that process, or set another port/,
       /^!~error ports: port 2888 at 10\.0\.0\.1 for followers/,
       /^warning ports: port 2191 at 10\.0\.0\.1 for observers \(observerMasterPort\) is in use/,
     ],

@@ -100,7 +100,8 @@ test('three servers elect a leader over TCP while other clients send nothing, ga
   const told = new EventQueue<string>();
   const services = ports.map((port, index) => {
     const id = index + 1;
-    const events = telling((what) => told.push(`${id} ${what}`));
+    // The first to decide can still receive the votes of the others.
+    const events = { ...telling((what) => told.push(`${id} ${what}`)), onVoterLooking: () => {} };
     const world = { network: new TcpNetwork(), clock: new SystemClock(), trace: SILENT };
     return new ElectionService(options(id, config, port), world, events);
   });

@@ -26,7 +26,7 @@ const BLIND: Partial<DiskPorts> = {
   machine: Object.assign(new NodeMachine(), { javaProcess: async () => null }),
 };
 
-/** Resolves with the errors about Apache ZooKeeper, for its file with further lines. */
+/** Resolves with the errors about Apache ZooKeeper, without remedies, for its file and `lines`. */
 async function errorsOf(
   { configFile }: TestServer,
   lines: readonly string[],
@@ -36,7 +36,7 @@ async function errorsOf(
   await writeFile(file, [await readFile(configFile, 'utf8'), ...lines].join('\n'));
   const { out, exitCode } = await runOkapiTool(['doctor', '--from-apache', file], ports);
   assert.doesNotMatch(out.join(), /InIHSb|other-secret/);
-  const errors = out.flatMap((it) => /^error +Apache ZooKeeper: (.*)/.exec(it)?.[1] ?? []);
+  const errors = out.flatMap((it) => /^error +Apache ZooKeeper: (.*?); /.exec(it)?.[1] ?? []);
   assert.equal(exitCode, Math.min(errors.length, 1), out.join('\n'));
   return errors;
 }

@@ -138,9 +138,14 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
     await asked;
 
     assert.deepEqual([(await end('&force=true')).status, (await ended).status], [200, 200]);
+    // When Apache's server applies the close, it drops a handshake of that session without a reply.
+    const reader = await resume(living);
+    const exists = read(OpCode.exists, '/lock');
+    await until(async () => (await errorOf(reader, exists)) === ErrorCode.NONODE);
+    reader.disconnect();
     await assert.rejects(resume(ending), SessionGoneError);
     const resumed = await resume(living);
-    assert.equal(await errorOf(resumed, read(OpCode.exists, '/lock')), ErrorCode.NONODE);
+    assert.equal(await errorOf(resumed, exists), ErrorCode.NONODE);
     resumed.disconnect();
   });
 });

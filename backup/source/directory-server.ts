@@ -115,16 +115,19 @@ class DirectoryFiles implements ServerFiles {
     // A member writes its current epoch after that epoch's history, so the files are not older.
     const epochs = await readEpochs(snapDir, disk);
     const ids = await readEpochIds(snapDir, disk);
-    const myid = await readMyid(dataDir, disk);
     // The logs must have the txns of the snapshots, so they are listed later.
     const { snapshots } = await findDataFiles(this.#directories, disk);
     const later = await findDataFiles(this.#directories, disk);
     if (later.snapshots.at(-1)?.name !== snapshots.at(-1)?.name) return this.survey();
-    await this.#checkRestore(
-      (myid !== null || epochs.current === null) && later.logs.length === 0
-        ? (epochs.current ?? 0)
-        : null,
-    );
+    // A restore can have replaced the files since the epochs were read. If it is no longer pending,
+    // it has written `myid`, so that is read afterwards.
+    if ((await pendingRestore(snapDir, disk)) !== null) throw this.#unusedRestore();
+    const myid = await readMyid(dataDir, disk);
+    if ((myid !== null || epochs.current === null) && later.logs.length === 0) {
+      const record = await readValue(snapDir, 'completeRestore', disk);
+      if (record?.history != null && (epochs.current ?? 0) <= record.history.epoch)
+        throw this.#unusedRestore();
+    }
     this.#isMember = epochs.current !== null;
     this.#committed = null;
     return {
@@ -203,18 +206,9 @@ class DirectoryFiles implements ServerFiles {
   /**
    * Members are restored one by one. If the first one began a generation in the backup, the others
    * would be restored from that, and could not join it.
-   *
-   * @param unusedEpoch the current epoch of a member that has logged nothing; otherwise null
    */
-  async #checkRestore(unusedEpoch: number | null): Promise<void> {
-    const { disk } = this.#ports;
-    const { snapDir } = this.#directories;
-    if ((await pendingRestore(snapDir, disk)) === null) {
-      if (unusedEpoch === null) return;
-      const record = await readValue(snapDir, 'completeRestore', disk);
-      if (record?.history == null || unusedEpoch > record.history.epoch) return;
-    }
-    throw new BackupError(
+  #unusedRestore(): BackupError {
+    return new BackupError(
       'UNAVAILABLE',
       `cannot back up ${this.#options.dataDir} yet: no server has used it since okapi restore; complete the restore on all members, and start them`,
     );

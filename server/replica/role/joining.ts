@@ -357,13 +357,19 @@ export class Joining {
     }
   }
 
+  /** The servers of another ensemble to which this one yields, although it could vote. */
+  get #rivals(): readonly ServerId[] {
+    const why = isIntact(this.#own) ? this.#decided?.reason : undefined;
+    return why && ['superseded', 'foreign-data', 'fenced'].includes(why.kind) ? why.servers : [];
+  }
+
   /** Asks undeclared servers only if they can matter, because DNS caches that a name is absent. */
   async #ask(): Promise<readonly PeerReport[]> {
     const { membership, serverId, ensemble, declared } = this.#parts;
     // The limit applies to the connection, and again to the reply.
     const timeoutMs = this.#hasAsked ? ensemble.electionConnectTimeoutMs / 2 : FIRST_TIMEOUT_MS;
     this.#hasAsked = true;
-    declared?.onAsking();
+    const wanted = declared?.beginQuestions() ?? [];
     const lines = ensemble.declared?.lines;
     const asked = new Set([serverId]);
     const ask = (ids: readonly ServerId[], of = membership.proposed): Promise<PeerReport[]> => {
@@ -381,7 +387,7 @@ export class Joining {
       return [...known, ...(await ask(votersOf(membership)))];
     }
     const { isKnown } = membership;
-    const first = await ask([...(isKnown ? votersOf(membership) : []), ...(declared?.ids ?? [])]);
+    const first = await ask([...(isKnown ? votersOf(membership) : []), ...wanted, ...this.#rivals]);
     if (this.#rounds.isStopped || isIntact(this.#own)) return first;
     const told = first.find((it) => it.leader === it.id) ?? (isKnown ? first[0] : undefined);
     const rest = told ? votersOf(told.members) : isKnown ? [] : [...(lines?.voters ?? [])];

@@ -8,7 +8,7 @@ import type { Zxid } from '../../../protocol/zxid.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
 import { converge } from './checkers/convergence.ts';
 import { SPLIT_BRAIN_MS } from './checkers/rollbacks.ts';
-import { Cluster } from './cluster.ts';
+import { Cluster, GRACE_MS } from './cluster.ts';
 import { beginRestored, beginStandalone, beginStatic, foreignVolumes } from './origins.ts';
 import {
   bootstrapped,
@@ -277,6 +277,15 @@ test('a volume from before the growth leads alone only until it meets the others
   deepEqual(cluster.set.ready.map(({ sid }) => sid).sort(), [2, 3]);
   await cluster.write();
   await converge(cluster);
+});
+
+test('a volume from before the growth yields to members that the size excludes', async () => {
+  const cluster = await splitBrain();
+  const first = cluster.ensemble.member(1);
+  cluster.set.scale(1);
+  await cluster.until('that it steps down', () => first.peer?.mode === null);
+  match(waitsFor(cluster, 1), /the members have changed since the volume/);
+  equal(await cluster.world.runUntil(() => first.peer?.mode !== null, 2 * GRACE_MS), false);
 });
 
 test('a rolled-back volume that reaches the others from its start catches up', async () => {

@@ -57,6 +57,8 @@ export class DeclaredMembers {
    * a service mesh, a server that stops can still ask, but cannot be asked.
    */
   readonly #leaving = new Set<ServerId>();
+  /** Servers that are leaving, and have asked this leader since its own last questions. */
+  readonly #askers = new Set<ServerId>();
 
   constructor(parts: DeclaredMembersParts) {
     this.#parts = parts;
@@ -153,12 +155,20 @@ export class DeclaredMembers {
     if (leading === null) return;
     const id = [...this.#parts.lines.voters][topicOf(from) - TOPICS.leaving];
     if (id !== undefined && leading.syncedIds.includes(id)) this.#leaving.add(id);
+    if (id !== undefined) this.#askers.add(id);
     this.#wasAsked = true;
     this.#parts.wake();
   }
 
-  onAsking(): void {
+  /**
+   * Returns whom to ask besides the voters. Servers that are leaving can be the ensemble that has
+   * superseded this one, although the size excludes them.
+   */
+  beginQuestions(): readonly ServerId[] {
+    const ids = [...this.ids, ...this.#askers];
     this.#wasAsked = false;
+    this.#askers.clear();
+    return ids;
   }
 
   /** Begins a round. Resolves with what must be called with its replies, or null without any. */

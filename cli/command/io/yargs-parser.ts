@@ -61,16 +61,21 @@ export function parseArguments<Args>(
   if (request !== undefined) throw unknownOption(request, text);
   const spelt = given.flatMap((word) => withoutGroup(word, text));
   const words = spelt.map((word) => flagOf(word, spelt, text) ?? word);
+  // A flag that is switched off conflicts with nothing.
+  const off = words.flatMap((word, at) =>
+    word !== spelt[at] && spelt[at]!.endsWith('=false') ? word.slice(2) : [],
+  );
+  const declared = text.options.map(({ conflicts, ...it }) =>
+    !conflicts || off.includes(it.name) || off.includes(conflicts) ? it : { ...it, conflicts },
+  );
   // An unknown option can have taken an operand as its value, so it is reported first.
   const parser = newParser().middleware((it) => checkWords(it, given, text), true);
   const {
     _: before,
     '--': after = [],
     ...options
-  } = defineOptions(parser, text.options).parseSync([...words, ...line.slice(end)]);
-  for (const [at, word] of words.entries()) {
-    if (word !== spelt[at] && spelt[at]!.endsWith('=false')) delete options[word.slice(2)];
-  }
+  } = defineOptions(parser, declared).parseSync([...words, ...line.slice(end)]);
+  for (const name of off) delete options[name];
   // Positionals of yargs would be read again as options, and would miss those after `--`.
   const operands = [...before, ...(after as string[])].map(String);
   for (const option of text.options) {

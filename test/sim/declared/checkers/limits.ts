@@ -32,7 +32,11 @@ export function endAtLimit(cluster: Cluster, leader: SimMember): void {
   const members = ids.map((id) => ensemble.member(id));
   const areDeclared = reads.toldTo(ensemble.member(1), 0).some((size) => ids[size - 1] === size);
   if (!areDeclared || (voters.ids.length === 0 && inherited === null)) return;
-  if (ledger.lossCount > 0 && !members.some((it) => ledger.hasData(it))) {
+  // Before the first write, the volume of a voter has only its members and epochs.
+  const isEmpty = inherited === null && cluster.checkers.proposals.committed.length === 0;
+  const isKept = (it: SimMember): boolean =>
+    ledger.hasData(it) || (isEmpty && voters.ids.includes(it.sid) && !ledger.hasLost(it));
+  if (ledger.lossCount > 0 && !members.some(isKept)) {
     const what = 'all declared volumes are lost';
     // A size of 1 tolerates no fault, even if a stopped server still had a vote.
     const isAlone = ensemble.members.every((it) => it === leader || !it.isUp);

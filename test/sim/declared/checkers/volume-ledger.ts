@@ -48,6 +48,10 @@ export class VolumeLedger {
     return this.#entryOf(member).isForeign;
   }
 
+  hasLost(member: SimMember): boolean {
+    return this.#lost.some((it) => it.member === member);
+  }
+
   /** Whether a server has run on any volume, so that others may remember its reply. */
   hasRun(member: SimMember): boolean {
     const entries = [this.#entryOf(member), ...this.#lost.filter((it) => it.member === member)];

@@ -12,7 +12,13 @@ import type { Repair } from '../store/repair.ts';
 import type { DeclaredMembers } from './declared/declared-members.ts';
 import { Conflicts, type ConflictsParts } from './joining/conflicts.ts';
 import { EmptyVoter } from './joining/empty-voter.ts';
-import { formatReport, isIntact, type PeerReport, votersOf } from './joining/peer-report.ts';
+import {
+  areUnrelated,
+  formatReport,
+  isIntact,
+  type PeerReport,
+  votersOf,
+} from './joining/peer-report.ts';
 import { askServers, type ProbeRound } from './joining/probe-round.ts';
 import { ELECTING, type Reason, reason, SYNCHRONIZING } from './joining/reason.ts';
 import { Rounds } from './joining/rounds.ts';
@@ -357,10 +363,15 @@ export class Joining {
     }
   }
 
-  /** The servers of another ensemble to which this one yields, although it could vote. */
+  /** The voters of an ensemble that has superseded that of this intact server, or leads beside it. */
   get #rivals(): readonly ServerId[] {
-    const why = isIntact(this.#own) ? this.#decided?.reason : undefined;
-    return why && ['superseded', 'foreign-data', 'fenced'].includes(why.kind) ? why.servers : [];
+    const own = this.#own;
+    const { kind, servers = [] } = this.#decided?.reason ?? {};
+    const isRival = (it: PeerReport): boolean =>
+      servers.includes(it.id) &&
+      (kind === 'superseded' || (it.leader !== null && areUnrelated(own, it)));
+    const rivals = isIntact(own) ? (this.#others ?? []).filter(isRival) : [];
+    return rivals.flatMap(({ members }) => votersOf(members));
   }
 
   /** Asks undeclared servers only if they can matter, because DNS caches that a name is absent. */

@@ -241,6 +241,20 @@ test('a voter names the foreign volume that leaves it without a quorum', async (
   await converge(cluster);
 });
 
+test('a voter does not wait for foreign servers without a leader that the size excludes', async () => {
+  const cluster = await bootstrapped(1);
+  const { set, world, ensemble } = cluster;
+  const volumes = await foreignVolumes({ seed: 2, size: 3, isStatic: false });
+  for (const sid of [2, 3]) cluster.loseVolume(ensemble.member(sid), volumes[sid - 1]);
+  takeDown(cluster, 2, 3);
+  set.scale(3);
+  set.destroy(ensemble.member(1));
+  set.pending.clear();
+  await mustWait(cluster, 1, /another ensemble/);
+  set.scale(1);
+  ok(await world.runUntil(() => cluster.leader?.sid === 1, 5000));
+});
+
 test('an empty server bootstraps nothing when those that it has seen with data stop', async () => {
   const cluster = await bootstrapped(3, { pods: { graceMs: 0 } });
   takeDown(cluster, 3);
@@ -279,14 +293,23 @@ test('a volume from before the growth leads alone only until it meets the others
   await converge(cluster);
 });
 
-test('a volume from before the growth yields to members that the size excludes', async () => {
-  const cluster = await splitBrain();
-  const first = cluster.ensemble.member(1);
-  cluster.set.scale(1);
-  await cluster.until('that it steps down', () => first.peer?.mode === null);
-  match(waitsFor(cluster, 1), /the members have changed since the volume/);
-  equal(await cluster.world.runUntil(() => first.peer?.mode !== null, 2 * GRACE_MS), false);
-});
+for (const killed of [2, 3]) {
+  test(`a volume from before the growth yields to members that the size excludes, of which ${killed} ends first`, async () => {
+    const cluster = await splitBrain();
+    const { set, world, ensemble } = cluster;
+    const first = ensemble.member(1);
+    set.scale(1);
+    await cluster.until('that it steps down', () => first.peer?.mode === null);
+    const serves = (): boolean => first.peer?.mode !== null;
+    equal(await world.runUntil(serves, 5000), false);
+    set.destroy(ensemble.member(killed));
+    equal(await world.runUntil(serves, 2 * GRACE_MS), false);
+    match(waitsFor(cluster, 1), /members have changed since.*; raise the size to 3, stop this/);
+    set.scale(3);
+    cluster.loseVolume(first);
+    await cluster.settle();
+  });
+}
 
 test('a rolled-back volume that reaches the others from its start catches up', async () => {
   const cluster = await bootstrapped(1);

@@ -11,7 +11,10 @@ import { namesOf, type Reason, reason } from './reason.ts';
  *
  * @param hasLeader whether other servers of this member's ensemble have a leader
  */
-export function rivalOf({ own, others }: ProbeRound, hasLeader: boolean): Reason | null {
+export function rivalOf(
+  { own, others, lines, declared }: ProbeRound,
+  hasLeader: boolean,
+): Reason | null {
   const isServing = own.leader !== null;
   if (!isServing && hasLeader) return null;
   const apart = others.filter((it) =>
@@ -21,7 +24,10 @@ export function rivalOf({ own, others }: ProbeRound, hasLeader: boolean): Reason
   const later = able.filter((it) => supersedes(it, own));
   if (later.length > 0) {
     const ids = later.map(({ id }) => id);
-    const text = `the members have changed since the volume of this server was written, and its ensemble continues on ${namesOf(ids)}; stop this server, and start it without its version-2, or on a new volume`;
+    // If it finds none of them, an empty server begins a new ensemble.
+    const size = [...lines.voters].findLastIndex((id) => ids.includes(id)) + 1;
+    const first = ids.some((id) => declared.includes(id)) ? '' : `raise the size to ${size}, `;
+    const text = `the members have changed since the volume of this server was written, and its ensemble continues on ${namesOf(ids)}; ${first}stop this server, and start it without its version-2, or on a new volume`;
     return reason('superseded', ids, text);
   }
   const rivals = able.filter((it) => areUnrelated(own, it) && !supersedes(own, it));

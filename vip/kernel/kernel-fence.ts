@@ -429,7 +429,9 @@ export class KernelFence implements PacketFilter {
     );
     return this.#ports.clock.setTimer(delayMs, () => {
       if (this.#watch !== null) this.#watch.timer = this.#scheduleInspection();
-      this.#schedule('inspect');
+      // The rules that announce may have failed for a passing reason. An inspection follows.
+      const isPartial = this.#refusal === null && this.#announcementRefusal !== null;
+      this.#schedule(isPartial ? 'install' : 'inspect');
     });
   }
 

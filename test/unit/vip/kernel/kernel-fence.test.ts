@@ -13,18 +13,31 @@ const NOTHING: FenceChange = {
   nextPermit: null,
 };
 
-/** Returns an installed fence, whose `nft` gives the same reply to each line. */
+/** Returns an installed fence, whose `nft` gives `replies`, and then the same `reply` to each line. */
 async function installedFence() {
-  const nft = { reply: '', lines: [] as string[], text: '', onRules: () => {} };
+  const nft = {
+    reply: '',
+    lines: [] as string[],
+    text: '',
+    onRules: () => {},
+    replies: [] as string[],
+    onTimer: () => {},
+  };
   const fence = new KernelFence(
     { name: 'A', predecessors: [] },
     {
-      clock: { monotonicMs: () => 0, setTimer: () => ({ cancel: () => {} }) },
+      clock: {
+        monotonicMs: () => 0,
+        setTimer: (_ms, onTimer) => {
+          nft.onTimer = onTimer;
+          return { cancel: () => {} };
+        },
+      },
       nft: {
         run: (line, onReply) => {
           nft.lines.push(line.split(/ \{|;/)[0]!);
           nft.text += line;
-          queueMicrotask(() => onReply(nft.reply));
+          queueMicrotask(() => onReply(nft.replies.shift() ?? nft.reply));
         },
       },
       watchRules: (onChange) => {
@@ -57,6 +70,21 @@ test('after a refused permit, the fence is inspected and installed again', async
   nft.reply = REFUSAL;
   assert.equal(await change({ nextPermit: 1 }), false);
   assert.deepEqual(nft.lines.slice(1, 3), ['list table inet A', 'add table inet A']);
+});
+
+test('rules that announce IPv6 addresses are tried again after a refusal', async () => {
+  const { fence, nft } = await installedFence();
+  await turn();
+  nft.replies = [REFUSAL];
+  await new Promise<void>((resolve) => fence.install(resolve));
+  await turn();
+  assert.match(fence.announcementRefusal ?? '', /nft refuses/);
+  // The listing of this `nft` is empty, so a repair follows the first line.
+  nft.lines.length = 0;
+  nft.onTimer();
+  await turn();
+  assert.equal(nft.lines[0], 'add table inet A');
+  assert.equal(fence.announcementRefusal, null);
 });
 
 test('no inspection comes between a permit and its use', async () => {

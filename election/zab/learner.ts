@@ -420,7 +420,10 @@ export class Learner {
     this.#epoch = epoch;
     const lineage = this.#lineage;
     lineage.compare(parseLineage(decodeLeaderLineage(asBuffer(packet.data)) ?? ''));
-    if (epoch > acceptedEpoch || (lineage.discardsHistory && !this.#mayBeRival)) {
+    // The stored id can be that of a candidate that has lost this epoch. After a crash during its
+    // first synchronization, a server would take it for the id of what it has received.
+    const isEmpty = this.#options.currentEpoch === 0 && !this.#options.lineage.hasZnodes;
+    if (epoch > acceptedEpoch || isEmpty || (lineage.discardsHistory && !this.#mayBeRival)) {
       this.#enter('writing the accepted epoch');
       this.#effects.writeAcceptedEpoch(epoch, lineage.acceptedIds);
     } else {

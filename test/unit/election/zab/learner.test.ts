@@ -394,6 +394,16 @@ test('a learner keeps the id of its epoch when a leader without that epoch may s
   }
 });
 
+test('an empty learner stores the ids of its leader, also in an epoch that it has accepted', () => {
+  const lineage = { hasZnodes: false, epochIds: new Map() };
+  const script = new LearnerScript({ lineage, acceptedEpoch: 1, currentEpoch: 0, last: '0:0' });
+  script.take();
+  script.hears(LEADERINFO, '1:0', encodeLeaderInfo('data 1:bbbbbbbb'));
+  assert.deepEqual(script.take(), ['write acceptedEpoch 1, ids 1:bbbbbbbb']);
+  script.learner.onAcceptedEpochWritten();
+  assert.deepEqual(script.take(), ['ACKEPOCH 0:0 ffffffff000071b5']);
+});
+
 test('a learner without znodes asks for a snapshot when its leader is of another ensemble', () => {
   const lineage = { ...OWN_ORIGIN, hasZnodes: false };
   for (const [acceptedEpoch, vote] of [

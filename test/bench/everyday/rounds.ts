@@ -1,6 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readThreadTimes } from '../../../cli/bench/io/usage-meter.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
 import type { WireSession } from '../../support/wire-client.ts';
 import { Load, type LoadOptions, type LoadResult } from '../at-size/open-loop.ts';
 import { deviceWrittenBytes } from '../at-size/process-facts.ts';
@@ -89,8 +88,6 @@ async function withSessions<T>(
   }
   const result = await use(sessions);
   // Otherwise they would expire during the round of another server.
-  const close = new RequestEncoder().frame(1, OpCode.closeSession);
-  await Promise.allSettled(sessions.map((session) => session.request(close)));
   await Promise.all(sessions.map((session) => session.close()));
   return result;
 }

@@ -81,7 +81,7 @@ function begin(directory: string): Results {
   }
   const earlier = values.resume || values.only !== undefined ? readResults(resultsFile) : null;
   const isOutdated = values.partial && earlier?.setting.commit !== setting.commit;
-  const results = continued(isOutdated ? null : earlier, setting);
+  const results = continued(isOutdated ? null : earlier, setting, changedSince);
   // Finds missing markers before the time is spent.
   renderPages(results);
   return results;

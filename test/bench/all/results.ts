@@ -38,20 +38,26 @@ export function writeResults(file: string, results: Results): void {
 }
 
 /**
- * Returns the results to which a run in `setting` may add sections.
+ * Returns the results to which a run in `setting` may add sections. Its commit may differ in
+ * documents and tests, so that a broken benchmark can be fixed without repeating the others.
  *
- * @throws RefusalError if `earlier` is of another commit, machine or version
+ * @throws RefusalError if `earlier` is of another product, machine or version
  */
-export function continued(earlier: Results | null, setting: Setting): Results {
+export function continued(
+  earlier: Results | null,
+  setting: Setting,
+  changedSince: (commit: string) => readonly string[],
+): Results {
   if (earlier === null) return { setting, sections: {} };
+  checkRenderable(earlier.setting.commit, changedSince(earlier.setting.commit));
   for (const key of Object.keys(setting) as (keyof Setting)[]) {
-    if (earlier.setting[key] === setting[key]) continue;
+    if (key === 'commit' || earlier.setting[key] === setting[key]) continue;
     throw new RefusalError(
       `the results cannot be completed: their ${key} is ${earlier.setting[key]}, not ${setting[key]}; ` +
         'return to that, or measure everything without --only and --resume',
     );
   }
-  return earlier;
+  return { ...earlier, setting };
 }
 
 /**

@@ -69,10 +69,22 @@ test('a partial run rewrites only the rows that it has measured, and names its c
 });
 
 test('results are completed only in the same setting', () => {
-  assert.equal(continued(NOTHING, { ...SETTING }), NOTHING);
-  for (const key of Object.keys(SETTING)) {
-    assert.throws(() => continued(NOTHING, { ...SETTING, [key]: 'other' }), new RegExp(key));
+  assert.deepEqual(
+    continued(NOTHING, { ...SETTING }, () => []),
+    NOTHING,
+  );
+  for (const key of Object.keys(SETTING).filter((it) => it !== 'commit')) {
+    const other = { ...SETTING, [key]: 'other' };
+    assert.throws(() => continued(NOTHING, other, () => []), new RegExp(key));
   }
+});
+
+test('a later commit completes results only if it has the same product', () => {
+  const sections = { start: { samples: { time: [1] }, seconds: 1 } };
+  const setting = { ...SETTING, commit: 'bbbbbbbb' };
+  const resume = (file: string) => continued({ setting: SETTING, sections }, setting, () => [file]);
+  assert.deepEqual(resume('test/bench/everyday.ts'), { setting, sections });
+  assert.throws(() => resume('server/a.ts'), /server\/a.ts has changed since aaaaaaaa/);
 });
 
 test('a later commit renders results only if it changes nothing but documents and tests', () => {

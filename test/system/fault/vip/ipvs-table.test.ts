@@ -1,15 +1,18 @@
-/** `okapi vip` tells IPVS of real servers through `ipvsadm`, for which a recorder stands. */
+/**
+ * `okapi vip` tells IPVS of real servers through `ipvsadm`, for which a recorder stands. A machine
+ * has one agent with virtual servers, so this test needs a layer that runs one file at a time.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { test } from 'node:test';
-import { ChildHandle } from '../../support/child-handle.ts';
-import { freePort } from '../../support/free-port.ts';
-import { inRepository } from '../../support/repository.ts';
-import { makeTempDir } from '../../support/temp-dir.ts';
-import { until } from '../../support/until.ts';
+import { ChildHandle } from '../../../support/child-handle.ts';
+import { freePort } from '../../../support/free-port.ts';
+import { inRepository } from '../../../support/repository.ts';
+import { makeTempDir } from '../../../support/temp-dir.ts';
+import { until } from '../../../support/until.ts';
 
 const OKAPI = inRepository('dist/cli/main.js');
 const IPVSADM = inRepository('dist/test/support/ipvsadm.js');

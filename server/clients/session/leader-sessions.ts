@@ -453,8 +453,12 @@ export class LeaderSessions implements Sessions {
     const session = tracker.get(sessionId);
     if (session === undefined && confirmedMs !== null) {
       // A later leader, of which this one knows nothing yet, may have created the session.
+      const answer = (): void => {
+        if (tracker.get(sessionId) === undefined) refuseSession(connection, request, log);
+        else this.#connect(connection, request);
+      };
       if (this.#syncingCount >= MAX_SYNCING_HANDSHAKES) connection.close(HANDSHAKE_STUCK);
-      else this.#afterSync(connection, () => refuseSession(connection, request, log));
+      else this.#afterSync(connection, answer);
       return;
     }
     // deviates: Apache's server closes the owner's connection before it checks the password.

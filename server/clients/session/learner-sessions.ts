@@ -228,7 +228,7 @@ export class LearnerSessions implements Sessions {
       // must be deleted on this server too. An Apache leader replies before that.
       if (this.#parts.database.sessions.has(key)) this.#refusals.set(key, waiting);
       // A later leader, of which this one knows nothing yet, may have created the session.
-      else this.#afterSync(connection, () => refuseSession(connection, request, this.#parts.log));
+      else this.#refuseIfUnknown(connection, request, 'the session was created meanwhile');
       return;
     }
     const { lastProcessedZxid } = this.#parts.database;
@@ -312,21 +312,22 @@ export class LearnerSessions implements Sessions {
 
   /** The session and the connection of its owner stay as they are. */
   #refusePassword(connection: SessionConnection, request: ConnectRequest): void {
-    const { ids, database, log } = this.#parts;
+    const { ids, log } = this.#parts;
     if (ids.canCheck(request.sessionId)) {
       refuseSession(connection, request, log);
       return;
     }
     // The password may be right, so the client is told of an expiry only if there was one.
-    this.#afterSync(connection, () => {
-      if (!database.sessions.has(int64Key(request.sessionId)))
-        refuseSession(connection, request, log);
-      else connection.close('this server lacks the key of the password; the members may have it');
-    });
+    const why = 'this server lacks the key of the password; the members may have it';
+    this.#refuseIfUnknown(connection, request, why);
   }
 
-  /** Continues a handshake after a sync, or closes it if too many wait. */
-  #afterSync(connection: SessionConnection, proceed: () => void): void {
+  /**
+   * Reports an expiry if the session does not exist after a sync. Otherwise, or if too many
+   * handshakes wait, it closes the connection, and the client tries again.
+   */
+  #refuseIfUnknown(connection: SessionConnection, request: ConnectRequest, why: string): void {
+    const { database, log } = this.#parts;
     if (this.#syncingCount >= MAX_SYNCING_HANDSHAKES) {
       connection.close(HANDSHAKE_STUCK);
       return;
@@ -334,7 +335,9 @@ export class LearnerSessions implements Sessions {
     this.#syncingCount += 1;
     this.#pipeline.afterSync(() => {
       this.#syncingCount -= 1;
-      if (connection.isOpen) proceed();
+      if (!connection.isOpen) return;
+      if (database.sessions.has(int64Key(request.sessionId))) connection.close(why);
+      else refuseSession(connection, request, log);
     });
   }
 

@@ -83,6 +83,39 @@ test('a local session becomes a global one when it creates its first ephemeral',
   }
 });
 
+for (const mode of ['leader', 'observer']) {
+  test(`${mode}: a session whose upgrade arrives during its handshake has not expired`, async () => {
+    const script = await EnsembleScript.start({ observerCount: 1, settings: UPGRADING });
+    const { network, members } = script.ensemble;
+    const leader = script.ensemble.member(script.inMode('leader'));
+    const [origin, other] = members.filter(({ sid }) => script.modeOf(sid) === 'follower');
+    const { sid, name } = script.ensemble.member(script.inMode(mode));
+    const client = await script.session(origin!.sid);
+    const moved = script.client(sid);
+    await script.run(100);
+    // The leader does not know the session when it is asked. The sync waits for this route.
+    const [from, to] = mode === 'leader' ? [other!.name, name] : [leader.name, name];
+    network.block(from, to);
+    network.block(origin!.name, leader.name);
+    client.send(create('/a', { flags: 1 }));
+    await script.run(100);
+    client.disconnect();
+    moved.sendHandshake(client.credentials);
+    await script.run(100);
+    network.unblock(origin!.name, leader.name);
+    await script.until(() => leader.peer!.replica.database.sessions.size === 1);
+    network.unblock(from, to);
+    await script.until(() => moved.received.length > 0 || moved.isClosed);
+    // After a connection that is closed without a response, a client tries again.
+    const [first] = moved.received;
+    const response =
+      first?.kind === 'connected'
+        ? first.response
+        : await script.client(sid).handshake(client.credentials);
+    assert.equal(response?.timeOut, 10_000);
+  });
+}
+
 test('a wrong password neither resumes a local session nor disconnects its client', async () => {
   const script = await EnsembleScript.start({ settings: LOCAL });
   for (const sid of script.sids) {

@@ -23,7 +23,11 @@ import { askServers, type ProbeRound } from './joining/probe-round.ts';
 import { ELECTING, type Reason, reason, SYNCHRONIZING } from './joining/reason.ts';
 import { Rounds } from './joining/rounds.ts';
 import { dataElsewhere } from './joining/static-bootstrap.ts';
-import { eligibilityOf, type VoteEligibility } from './joining/vote-eligibility.ts';
+import {
+  eligibilityOf,
+  latestMembersOf,
+  type VoteEligibility,
+} from './joining/vote-eligibility.ts';
 import { VoterData, type VoterDataParts } from './joining/voter-data.ts';
 
 /** The member that joins. */
@@ -400,9 +404,10 @@ export class Joining {
     const { isKnown } = membership;
     const first = await ask([...(isKnown ? votersOf(membership) : []), ...wanted, ...this.#rivals]);
     if (this.#rounds.isStopped || isIntact(this.#own)) return first;
-    const told = first.find((it) => it.leader === it.id) ?? (isKnown ? first[0] : undefined);
-    const rest = told ? votersOf(told.members) : isKnown ? [] : [...(lines?.voters ?? [])];
-    const later = lines === undefined ? told?.members?.proposed : undefined;
+    const leader = first.find((it) => it.leader === it.id);
+    const told = leader ? leader.members : latestMembersOf(isKnown ? first : []);
+    const rest = leader || isKnown ? votersOf(told) : [...(lines?.voters ?? [])];
+    const later = lines === undefined ? told?.proposed : undefined;
     // A reconfig that this server has missed may have moved those that are silent.
     for (const [id, { addresses }] of later?.servers ?? []) {
       const hasMoved = !isDeepStrictEqual(

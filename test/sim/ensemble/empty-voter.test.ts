@@ -166,3 +166,20 @@ test('an emptied voter with its first zoo.cfg finds a follower that has moved to
   it.start('member', emptied);
   await it.serve(['/a', '/b'], 1, 2, 3);
 });
+
+test('two emptied voters with their first zoo.cfg find a leader that has moved to other ports', async () => {
+  const settings = { reconfigEnabled: true, skipACL: 'yes' };
+  const it = new OperatorScript(1, { voterCount: 5, settings });
+  it.start('member', 1, 2, 3, 4, 5);
+  await it.serving(1, 2, 3, 4, 5);
+  const joining = `server.5=${it.member(5).name}:2988:3988:participant;2181`;
+  match(await reconfig(await it.script.session(3), { joining }), /:2988:3988:/);
+  await it.write(5, '/a');
+  it.mount(1);
+  it.mount(2);
+  it.start('member', 3, 4, 5);
+  await it.serving(3, 4, 5);
+  equal(it.script.inMode('leader'), 5);
+  it.start('member', 1, 2);
+  await it.serve(['/a'], 1, 2, 3, 4, 5);
+});

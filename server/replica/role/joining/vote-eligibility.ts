@@ -214,7 +214,8 @@ function staticListFor(
   return isOutdated && other?.leader === other?.id ? list : null;
 }
 
-function latestMembersOf(servers: readonly PeerReport[]): KnownMembers | null {
+/** The latest configurations that any of the servers knows; null if none knows any. */
+export function latestMembersOf(servers: readonly PeerReport[]): KnownMembers | null {
   const known = servers.flatMap(({ members }) => members ?? []);
   if (known.length === 0) return null;
   const later = (a: QuorumConfig, b: QuorumConfig): QuorumConfig =>

@@ -395,6 +395,7 @@ export class LeaseAgent {
       return;
     }
     if (wasCarried) this.#fence.forgetOpening();
+    this.#reports.hasTaken = true;
     if (this.#wakeUp.isDue(nowMs, this.#fence.retryAtMs))
       this.#fence.extend(nowMs, lease.endMs, out);
     if (onEnsembleLoss !== 'askPeers') return;
@@ -664,6 +665,8 @@ class LeaseReports {
   previous = '';
   /** Whether the addresses were lost, not handed over. */
   isLate = false;
+  /** Whether the fence may have opened since the last removal, even without a report of `master`. */
+  hasTaken = false;
 
   /** Null before the first report. */
   get state(): LeaseState['state'] | null {
@@ -672,9 +675,12 @@ class LeaseReports {
 
   /** @param epoch latest one that this machine knows */
   reportState(state: LeaseState['state'], epoch: number, out: LeaseOutput[]): void {
+    if (state !== 'master' && (state !== this.#state || this.hasTaken)) {
+      this.hasTaken = false;
+      out.push({ kind: 'removeAddresses' });
+    }
     if (state === this.#state) return;
     this.#state = state;
-    if (state !== 'master') out.push({ kind: 'removeAddresses' });
     const late = this.isLate && state !== 'master' ? ({ isLate: true } as const) : {};
     this.isLate = false;
     out.push({ kind: 'state', state, epoch, previous: this.previous, why: this.why, ...late });

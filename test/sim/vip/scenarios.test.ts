@@ -112,6 +112,22 @@ test('the holder runs its programs again after those of a machine that was froze
   deepEqual(repeats(), ['b runs its programs again']);
 });
 
+test('a backup that hands over while its fence opens removes the addresses', () => {
+  for (let delayMs = 20; delayMs < 400; delayMs += 20) {
+    const world = new World();
+    world.start();
+    world.b.kernel.stallPercent = 100;
+    world.a.driver?.move('b');
+    world.pass(1);
+    while (world.holder === 'a') world.pass(1);
+    world.pass(delayMs);
+    world.a.driver?.move('a');
+    world.pass(3000);
+    deepEqual(world.states, ['a backup: handed over to b', 'a master: handed over by b']);
+    deepEqual([...world.b.kernel.placed], [], `after ${delayMs} ms`);
+  }
+});
+
 test('a command moves the addresses, and they stay where it has put them', () => {
   const world = new World();
   world.start();

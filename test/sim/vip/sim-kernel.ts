@@ -55,6 +55,8 @@ export class SimKernel {
   transactionCount = 0;
   /** Number of addresses that were added or extended. */
   keptCount = 0;
+  /** Addresses opened since their removal. The fence drops them even for the machine's own programs. */
+  readonly placed = new Set<string>();
 
   constructor(facts: KernelFacts) {
     this.#facts = facts;
@@ -199,6 +201,7 @@ export class SimKernel {
       remove: () =>
         process.send(() => {
           for (const address of addresses) this.#lifetimes.delete(address);
+          for (const address of addresses) this.placed.delete(address);
         }),
       probe: (onDone) => order(() => (this.#does('refuses the address') ? failure : null), onDone),
     };
@@ -246,6 +249,7 @@ export class SimKernel {
       }
     }
     for (const [address, timeoutMs] of open) this.#open.set(address, this.#after(timeoutMs));
+    for (const address of open.keys()) this.placed.add(address);
     if (nextPermit !== null) this.#permits.set(nextPermit, this.#after(PERMIT_MS));
     const gated = gates.flatMap(({ gate }) => [...this.#gates.get(gate)!.members]);
     if (open.size + gated.length > 0) onOpen([...open.keys(), ...gated]);

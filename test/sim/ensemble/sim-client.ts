@@ -217,6 +217,11 @@ export class SimClient {
     return this.#sent[0]?.sentAtMs ?? Number.POSITIVE_INFINITY;
   }
 
+  /** Whether the client has sent a request after a closeSession that has no reply yet. */
+  get hasSentAfterClose(): boolean {
+    return this.#sent.slice(0, -1).some(({ operation }) => operation.kind === 'close');
+  }
+
   /**
    * Sends a request on the present connection. `onAnswer` is not called if the connection closes
    * first.

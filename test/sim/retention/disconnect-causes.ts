@@ -108,6 +108,8 @@ export class DisconnectCauses {
         const isResumed = isFenced && !connection.input.isPausedFor(PauseReason.SESSION);
         return isNew || isResumed ? null : 'just resumed';
       }
+      case NOT_RETAINED.ending:
+        return client.hasSentAfterClose ? 'request after close' : null;
       case NOT_RETAINED.reload:
         return wasElected ? 'elected in vain' : null;
       case NOT_RETAINED.repeated: {

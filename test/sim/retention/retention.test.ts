@@ -27,3 +27,8 @@ test('after an outage, no voter leads alone or finds the leader too late for its
 test('a leader that was frozen does not report a session of its successor as expired', async () => {
   await retentionRun({ seed: 1584687349 }).run();
 });
+
+test('a client that sends a request after closeSession is disconnected in a failover', async () => {
+  const total = await runSeeds([1337900396], (seed) => retentionRun({ seed }).run());
+  mustReach(total, ['disconnect: request after close']);
+});

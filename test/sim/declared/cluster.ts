@@ -218,6 +218,9 @@ export class Cluster {
   #checkLeader(leader: SimMember): void {
     this.#check(() => endAtLimit(this, leader));
     this.#check(() => checkKeptWrites(this, leader));
+    // Only members have the session keys (docs/guarantees.md#lost-and-damaged-files).
+    if (!this.voters.ids.every((id) => this.ledger.hasLost(this.ensemble.member(id)))) return;
+    for (const key of this.checkers.tree.sessions.keys()) this.checkers.keyless.add(key);
   }
 
   /** A violation fails the run, and not the server in which it is found. */

@@ -52,3 +52,8 @@ test('a run ends at its limit if a rolled-back voter grows while the others are 
     'ended early: the servers that have split off have changed their members last',
   ]);
 });
+
+test('the data outlives all voters on a server that was being added, and sessions do not', async () => {
+  const total = await runSeeds([1843991104], (seed) => new DeclaredRun({ seed }).run());
+  mustReach(total, ['sessions without a key', 'converged']);
+});

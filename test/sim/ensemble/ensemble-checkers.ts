@@ -47,6 +47,8 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
   readonly directories: DirectoryView = new DirectoryView();
   readonly replaced: ReplacedHistories;
   readonly flags: KeeperFlags;
+  /** Sessions whose passwords no server may be able to check, because the key is lost. */
+  readonly keyless = new Set<string>();
   #commits: readonly (DurableCommits | EarlyCommits)[] = [];
   #promises: ZabPromises | null = null;
   readonly #world: World;
@@ -155,8 +157,10 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.watches.onExpired(client);
     this.#check(client, () => {
       this.life.onExpired(client, sessionId);
-      if (this.tree.sessions.has(int64Key(sessionId))) {
-        throw new Violation('ExpiredIsOver', `session ${int64Key(sessionId)} is not closed yet`);
+      const key = int64Key(sessionId);
+      if (this.keyless.has(key)) this.#world.count('sessions without a key');
+      else if (this.tree.sessions.has(key)) {
+        throw new Violation('ExpiredIsOver', `session ${key} is not closed yet`);
       }
     });
   }

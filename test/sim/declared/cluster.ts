@@ -219,7 +219,8 @@ export class Cluster {
     this.#check(() => endAtLimit(this, leader));
     this.#check(() => checkKeptWrites(this, leader));
     // Only members have the session keys (docs/guarantees.md#lost-and-damaged-files).
-    if (!this.voters.ids.every((id) => this.ledger.hasLost(this.ensemble.member(id)))) return;
+    const voters = this.voters.ids.map((id) => this.ensemble.member(id));
+    if (voters.includes(leader) || !voters.every((it) => this.ledger.hasLost(it))) return;
     for (const key of this.checkers.tree.sessions.keys()) this.checkers.keyless.add(key);
   }
 

@@ -55,7 +55,7 @@ export class SimKernel {
   transactionCount = 0;
   /** Number of addresses that were added or extended. */
   keptCount = 0;
-  /** Addresses opened since their removal. The fence drops them even for the machine's own programs. */
+  /** Addresses opened since their removal. The fence drops them even for local programs. */
   readonly placed = new Set<string>();
 
   constructor(facts: KernelFacts) {
